@@ -16,7 +16,8 @@ import (
 func CheckDeadline(ctx context.Context, t trail.Deadlines, r *policy.Compiled, from, to time.Time,
 	examples int) (deadline.Result, error) {
 	q := trail.DeadlineQuery{Topic: r.Topic, FromMicros: from.UnixMicro(), ToMicros: to.UnixMicro(),
-		WithinMicros: r.Deadline.Microseconds(), Examples: examples, OtherTag: r.OtherTag, KeyPrefix: r.KeyPrefix}
+		WithinMicros: r.Deadline.Microseconds(), Examples: examples, OtherTag: r.OtherTag, KeyPrefix: r.KeyPrefix,
+		Fields: trail.ParseFields(r.IDField), OtherFields: trail.ParseFields(r.OtherIDField)}
 	if r.Tag != "" {
 		q.Tags = []string{r.Tag}
 	}

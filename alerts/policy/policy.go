@@ -72,8 +72,8 @@ func Load(s *registry.State) *Policy {
 func (p *Policy) add(o *registry.Object) error {
 	switch o.Kind {
 	case KindRule:
-		var r Rule
-		if err := json.Unmarshal(o.Spec, &r); err != nil {
+		r, err := DecodeRule(o.Spec)
+		if err != nil {
 			return err
 		}
 		c, err := r.Compile()

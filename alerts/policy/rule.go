@@ -91,6 +91,11 @@ type Rule struct {
 	OtherTag string `json:"otherTag,omitempty"`
 	// For the event unmatched, only the keys that start with this text are expected.
 	KeyPrefix string `json:"keyPrefix,omitempty"`
+	// For the event unmatched, the business ID that is expected instead of the keys, such as orderSn. Several are separated by
+	// commas, and (key) stands for the keys of a message that has none of them.
+	IDField string `json:"idField,omitempty"`
+	// For the event unmatched, the business ID in which it must appear in the other topic. With idField, the default is any field.
+	OtherIDField string `json:"otherIdField,omitempty"`
 	// Consumer groups to which the rule applies. Except in a trail rule, * stands for any text.
 	Group string `json:"group,omitempty"`
 	// Topics to which the rule applies, written like group. A consumer group matches if it consumes such a topic.
@@ -200,6 +205,7 @@ func (r *Rule) Compile() (*Compiled, error) {
 		text("window", &r.Window, maxPatternBytes), text("title", &r.Title, maxTitleBytes),
 		text("within", &r.Within, maxPatternBytes), text("otherTopic", &r.OtherTopic, maxPatternBytes),
 		text("otherTag", &r.OtherTag, maxPatternBytes), text("keyPrefix", &r.KeyPrefix, maxPatternBytes),
+		text("idField", &r.IDField, maxPatternBytes), text("otherIdField", &r.OtherIDField, maxPatternBytes),
 		text("firstStep", &r.FirstStep, maxTextBytes))
 	if r.Severity != "" {
 		errs = append(errs, choose("severity", &r.Severity, Severities))
@@ -252,6 +258,7 @@ func (r *Rule) checkUnused() error {
 		{"tag", r.Tag, r.Type == TypeTrail}, {"window", r.Window, r.Type == TypeTrail},
 		{"within", r.Within, r.Type == TypeTrail}, {"otherTopic", r.OtherTopic, r.Type == TypeTrail},
 		{"otherTag", r.OtherTag, r.Type == TypeTrail}, {"keyPrefix", r.KeyPrefix, r.Type == TypeTrail},
+		{"idField", r.IDField, r.Type == TypeTrail}, {"otherIdField", r.OtherIDField, r.Type == TypeTrail},
 		{"team", r.Team, r.Type != TypeTrail}, {"title", r.Title, r.Type != TypeOverride},
 		{"firstStep", r.FirstStep, r.Type != TypeOverride},
 	} {
@@ -304,6 +311,8 @@ func (r *Rule) checkTrail() error {
 		errorIf(r.OtherTopic != "" && r.Event != EventUnmatched, "otherTopic", "applies only to the event unmatched"),
 		errorIf(r.OtherTag != "" && r.Event != EventUnmatched, "otherTag", "applies only to the event unmatched"),
 		errorIf(r.KeyPrefix != "" && r.Event != EventUnmatched, "keyPrefix", "applies only to the event unmatched"),
+		errorIf(r.IDField != "" && r.Event != EventUnmatched, "idField", "applies only to the event unmatched"),
+		errorIf(r.OtherIDField != "" && r.Event != EventUnmatched, "otherIdField", "applies only to the event unmatched"),
 		errorIf(r.HasDeadline() && r.Topic == "", "topic", "is required for the event "+r.Event),
 		errorIf(r.Event == EventLate && r.Group == "", "group", "is required for the event late"),
 		errorIf(r.Event == EventUnmatched && (r.OtherTopic == "" || r.OtherTopic == r.Topic && !tagsDiffer), "otherTopic",

@@ -77,7 +77,8 @@ func (s *shop) accounting(ctx context.Context) error {
 		if l.book(key) {
 			fmt.Println("accounting:", l.summary())
 		}
-		return s.send(3, bookings, "booked", key, map[string]any{"order": key})
+		// Like most applications, this one sets no key. The order's number is only in the body.
+		return s.send(3, bookings, "booked", "", map[string]any{"order_no": key, "accountId": 6001})
 	})
 	if err != nil {
 		return err

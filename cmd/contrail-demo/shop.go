@@ -98,6 +98,7 @@ func (s *shop) close() {
 	}
 }
 
+// send sends a message with a JSON body. key may be empty.
 func (s *shop) send(producer int, topic, tag, key string, body any) error {
 	b, err := json.Marshal(body)
 	if err != nil {
@@ -105,7 +106,11 @@ func (s *shop) send(producer int, topic, tag, key string, body any) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	_, err = s.producers[producer].SendSync(ctx, primitive.NewMessage(topic, b).WithTag(tag).WithKeys([]string{key}))
+	m := primitive.NewMessage(topic, b).WithTag(tag)
+	if key != "" {
+		m.WithKeys([]string{key})
+	}
+	_, err = s.producers[producer].SendSync(ctx, m)
 	return err
 }
 

@@ -38,6 +38,8 @@ func ruleFields(r *policy.Rule) []ruleField {
 		{"otherTopic", "other-topic", &r.OtherTopic, "with --event unmatched, the topic in which the keys must appear"},
 		{"otherTag", "other-tag", &r.OtherTag, "with --event unmatched, the tag with which they must appear (default any)"},
 		{"keyPrefix", "key-prefix", &r.KeyPrefix, "with --event unmatched, expect only the keys that start with this text"},
+		{"idField", "id-field", &r.IDField, "with --event unmatched, expect this business ID instead of the keys, such as orderSn"},
+		{"otherIdField", "other-id-field", &r.OtherIDField, "with --event unmatched, the business ID in which it must appear (default any, with --id-field)"},
 		{"group", "group", &r.Group, "consumer groups that the rule applies to; * stands for any text"},
 		{"topic", "topic", &r.Topic, "topics that the rule applies to; * stands for any text"},
 		{"team", "team", &r.Team, "team whose groups or topics the rule applies to"},

@@ -35,7 +35,7 @@ func flowCommand() *cobra.Command {
 		Use: "flow [TOPIC]", Args: cobra.MaximumNArgs(1),
 		Short: "Show the steps that keys take from a topic, and list those that stopped",
 		Long: "Show the steps that keys take from a topic, and list those that stopped. A step is a topic, or a topic and a tag as in " +
-			"orders/paid. Without a topic, the command shows every flow.",
+			"orders/paid. Business IDs in bodies, such as orderSn, are followed like keys. Without a topic, the command shows every flow.",
 		Example: "  contrail flow orders\n" +
 			"  contrail flow orders/paid --next bookings\n" +
 			"  contrail flow orders/paid --next bookings --from 24h --file missing.csv",
@@ -128,6 +128,9 @@ func (f *flowFlags) printRow(w io.Writer, rows []flows.Row, n int) {
 // notes accounts for the keys of the step above that the row does not count as reached.
 func (f *flowFlags) notes(r *flows.Row, about string) string {
 	var notes []string
+	if r.NextIDField != "" {
+		notes = append(notes, f.text("cli.field", "field", r.NextIDField))
+	}
 	if r.Text != "" {
 		notes = append(notes, r.Text)
 	}
@@ -183,9 +186,13 @@ func (f *flowFlags) printStopped(w io.Writer, s *api.StoppedKeys) {
 		fmt.Fprintln(w, f.text("cli.difference", "text", oneLine(d.Text), "stopped", stopped, "arrived", arrived))
 	}
 	fmt.Fprintln(w, oneLine(s.Row.EvidenceText))
+	for _, note := range s.Notes {
+		fmt.Fprintln(w, oneLine(note.Text))
+	}
 	if sel := s.Replay; sel != nil {
 		at := func(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339Nano) }
-		args := []string{"replay", "start", s.Row.Group, "--topic", sel.Topic, "--tag", sel.Tag, "--key-prefix", sel.KeyPrefix}
+		args := []string{"replay", "start", s.Row.Group, "--topic", sel.Topic, "--tag", sel.Tag, "--key-prefix", sel.KeyPrefix,
+			"--id-field", sel.IDField, "--next-id-field", sel.NextIDField}
 		for _, step := range sel.Next {
 			args = append(args, "--next", step)
 		}
@@ -196,14 +203,14 @@ func (f *flowFlags) printStopped(w io.Writer, s *api.StoppedKeys) {
 	}
 	if r := s.Rule; r != nil && s.ExistingRule == "" && s.Row.Worsened {
 		fmt.Fprintln(w, f.text("cli.rule", "command", commandLine("alerts", "rule", "set", r.Name, "--event", r.Event, "--topic", r.Topic,
-			"--tag", r.Tag, "--other-topic", r.OtherTopic, "--other-tag", r.OtherTag, "--key-prefix", r.KeyPrefix, "--within", r.Within,
-			"--window", r.Window, "--threshold", r.Threshold)))
+			"--tag", r.Tag, "--other-topic", r.OtherTopic, "--other-tag", r.OtherTag, "--key-prefix", r.KeyPrefix,
+			"--id-field", r.IDField, "--other-id-field", r.OtherIDField, "--within", r.Within, "--window", r.Window, "--threshold", r.Threshold)))
 	}
 	if len(s.Keys) > 0 {
 		fmt.Fprintln(w, "\n"+f.text("cli.stopped-columns"))
 	}
 	for _, k := range s.Keys {
-		writeRow(w, k.Key, k.Reason, formatTime(k.StoredMicros/1000), cmp.Or(k.Consumer, "-"), k.ID)
+		writeRow(w, cmp.Or(k.Key, "-"), k.Reason, formatTime(k.StoredMicros/1000), cmp.Or(k.Consumer, "-"), k.ID)
 	}
 	if more := s.Matching - len(s.Keys); more > 0 {
 		fmt.Fprintln(w, f.text("cli.more", "keys", more))

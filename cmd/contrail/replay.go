@@ -136,6 +136,8 @@ func (c *replayClient) startCommand() *cobra.Command {
 		"payments/captured; repeat it for alternatives")
 	f.StringVar(&sel.KeyPrefix, "key-prefix", "", "with --next, expect only the keys that start with this text")
 	f.BoolVar(&sel.ByTrace, "by-trace", false, "with --next, expect the trace ID instead of the keys")
+	f.StringVar(&sel.IDField, "id-field", "", "with --next, expect this business ID instead of the keys, such as orderSn")
+	f.StringVar(&sel.NextIDField, "next-id-field", "", "with --next, the business ID in which it must appear (default any, with --id-field)")
 	f.StringVar(&from, "from", "", `start of the time range, such as 2h or "2026-11-24 15:04"`)
 	f.StringVar(&to, "to", "", "end of the time range (default now)")
 	f.StringVar(&sel.By, "by", "", "what happened in the time range: acknowledged (the default) or stored")
@@ -187,6 +189,7 @@ func (c *replayClient) start(cmd *cobra.Command, group string, r *api.ReplayRequ
 
 var replayWarnings = map[string]string{
 	replay.WarnUnacknowledged: "The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.",
+	replay.WarnUnindexedStep:  "Some messages may be left out, because not all business IDs of these steps are indexed. Check them with contrail message grep.",
 	replay.WarnIncomplete:     "The trail has gaps in this time range, so the selection may miss messages.",
 	replay.WarnStillStopping:  "Keys were still stopping a moment ago. Make sure that the faulty consumer is gone, or it may lose the replayed messages too.",
 	replay.WarnUnindexed:      "The business IDs of some messages in this time range are not indexed, so the selection may miss them.",

@@ -746,7 +746,15 @@ no-data.no-acknowledgements:
   en: "The group receives messages but has acknowledged none for a day. It is broadcasting, or all of its consumers are stuck."
   zh: "该消费组在接收消息，但一天内没有确认过任何消息。它使用广播模式，或所有消费者都已卡住。"
 no-data.lite-topic: {en: "This rule cannot check lite topics.", zh: "此规则无法检查轻量主题。"}
-no-data.no-keys: {en: "None of the messages has a key.", zh: "这些消息都没有 Key。"}
+no-data.no-keys:
+  en: "None of the messages has a key. To follow a business ID in the body instead, set the rule's ID field (--id-field), such as orderSn."
+  zh: "这些消息都没有 Key。如需改为跟踪消息体中的业务 ID，请设置规则的 ID 字段（--id-field），例如 orderSn。"
+no-data.no-ids:
+  en: "None of the messages has the rule's ID field in the index. The topic's page lists the indexed fields. If the ID is also the message's key, add (key) to the field."
+  zh: "索引中没有任何消息带有此规则的 ID 字段。主题页面列出了已索引的字段。如果该 ID 同时是消息的 Key，请在字段中加上 (key)。"
+no-data.ids-unindexed:
+  en: "The other topic has messages whose business IDs are not indexed, so the missing IDs may have arrived. Check them with contrail message grep."
+  zh: "另一个主题中有消息的业务 ID 未建立索引，缺少的 ID 可能已经到达。请使用 contrail message grep 核对。"
 no-data.no-room:
   en: "It has matches without an alert, because the limit on alerts, or its team's share of that limit, is used up."
   zh: "告警数量已达上限或所属团队的配额已用完，部分匹配项没有生成告警。"

@@ -752,6 +752,9 @@ step-stopped:
 step-stopped-sampled:
   en: "In a sample, {share:percent} of the keys in {from} never reached {next} since {counted:time}."
   zh: "抽样显示，自 {counted:time} 起，{from} 中 {share:percent} 的 Key 始终未到达 {next}。"
+step-by-id:
+  en: "The keys are business IDs, followed from {idField} to {nextIdField}."
+  zh: "这里的 Key 是业务 ID，从 {idField} 跟踪到 {nextIdField}。"
 step-client:
   en: "Their messages went to the consumer {culprit}."
   zh: "这些消息都投递给了消费者 {culprit}。"

@@ -69,14 +69,17 @@ reason.no-group:
   en: "{keys:number} with nothing following"
   zh: "{keys:number} 个没有后续消息"
 reason.unknown:
-  en: "{keys:number} unknown, because the trail has a gap"
-  zh: "{keys:number} 个因消息轨迹有缺口而无法判断"
+  en: "{keys:number} unknown, because the trail is incomplete"
+  zh: "{keys:number} 个因消息轨迹不完整而无法判断"
 
 # How a step was inferred.
 evidence: {en: "{shared:phrase} {by:phrase}", zh: "{shared:phrase}{by:phrase}"}
 by-keys:
   en: "Keys appear in {from}, and then in {step}."
   zh: "Key 先出现在 {from}，随后出现在 {step}。"
+by-id:
+  en: "Business IDs appear as {field} in {from}, and then as {nextField} in {step}."
+  zh: "业务 ID 先出现在 {from} 的 {field}，随后出现在 {step} 的 {nextField}。"
 by-trace:
   en: "Trace IDs appear in {from}, and then in {step}."
   zh: "Trace ID 先出现在 {from}，随后出现在 {step}。"
@@ -107,8 +110,8 @@ obstacle.too-few:
   en: "No flow can be derived: {topic} has too few messages in this time range. Choose a longer range."
   zh: "无法推导流程：{topic} 在此时间范围内的消息太少。请选择更长的范围。"
 obstacle.no-keys:
-  en: "No flow can be derived: the messages of {topic} have no keys or trace IDs that differ. Give each message a business key, such as the order's ID."
-  zh: "无法推导流程：{topic} 的消息没有可区分的 Key 或 Trace ID。请为每条消息设置业务 Key，例如订单号。"
+  en: "No flow can be derived: the messages of {topic} have no keys, business IDs or trace IDs that differ. Set a key such as the order number, or name its field in the topic's settings."
+  zh: "无法推导流程：{topic} 的消息没有可区分的 Key、业务 ID 或 Trace ID。请将订单号等设为 Key，或在主题设置中指定其所在字段。"
 obstacle.constant-key:
   en: "No flow can be derived: the messages of {topic} have only a few different keys. Give each message a business key, such as the order's ID."
   zh: "无法推导流程：{topic} 的消息只有少数几个不同的 Key。请为每条消息设置业务 Key，例如订单号。"
@@ -119,11 +122,11 @@ obstacle.counters:
   en: "No flow can be derived: {topic} has the same keys as another topic, but they may be two unrelated counters. Propagate trace IDs to link them."
   zh: "无法推导流程：{topic} 与另一个主题的 Key 相同，但它们可能只是两个无关的计数器。传递 Trace ID 即可确认。"
 obstacle.unrelated:
-  en: "No flow can be derived: no other topic that you can read has the keys or trace IDs of {topic}. If the next step comes much later, choose a longer range."
-  zh: "无法推导流程：你可读取的其他主题中都没有 {topic} 的 Key 或 Trace ID。如果下一步发生得很晚，请选择更长的范围。"
+  en: "No flow can be derived: no other topic that you can read has the keys, business IDs or trace IDs of {topic}. If the next step comes much later, choose a longer range."
+  zh: "无法推导流程：你可读取的其他主题中都没有 {topic} 的 Key、业务 ID 或 Trace ID。如果下一步发生得很晚，请选择更长的范围。"
 obstacle.none:
-  en: "No flow can be derived: no two topics that you can read share keys or trace IDs in this time range."
-  zh: "无法推导流程：在此时间范围内，你可读取的主题之间没有共同的 Key 或 Trace ID。"
+  en: "No flow can be derived: no two topics that you can read share keys, business IDs or trace IDs in this time range."
+  zh: "无法推导流程：在此时间范围内，你可读取的主题之间没有共同的 Key、业务 ID 或 Trace ID。"
 
 # The limits of the sample.
 read-sampled:
@@ -138,14 +141,29 @@ read-topics:
 read-masked:
   en: "Topics whose keys are masked can be followed only by trace ID."
   zh: "Key 已脱敏的主题只能通过 Trace ID 跟踪。"
+read-index-off:
+  en: "This node does not index business IDs, so only keys and trace IDs are followed."
+  zh: "此节点未对业务 ID 建立索引，因此只跟踪 Key 和 Trace ID。"
+unindexed-earlier:
+  en: "{messages:count|message|messages} in {topic} could not be followed, because business IDs there are not indexed or are masked. To scan the bodies: contrail message grep {topic} ID"
+  zh: "{topic} 中有 {messages:number} 条消息的业务 ID 未建立索引或已脱敏，无法跟踪。如需扫描消息体：contrail message grep {topic} ID"
+unindexed-later:
+  en: "An ID from before {until:time} may have arrived in {messages:count|message|messages} whose business IDs are not indexed or are masked. To check one: contrail message grep {topic} ID"
+  zh: "有 {messages:number} 条后续消息的业务 ID 未建立索引或已脱敏，{until:time} 之前的 ID 可能已随它们到达。如需核对：contrail message grep {topic} ID"
 
 # The list of stopped keys.
+values-expired:
+  en: "{keys:count|business ID|business IDs} cannot be shown, because the log no longer has the messages."
+  zh: "有 {keys:number} 个业务 ID 无法显示，因为日志中已没有对应的消息。"
+values-unread:
+  en: "Some business IDs cannot be shown, because the log could not be read. Try again."
+  zh: "部分业务 ID 无法显示，因为日志读取失败。请重试。"
 stopped:
   en: "{keys:count|key|keys} in {from} {keys:plural|has|have} not reached {step}."
   zh: "{from} 中有 {keys:number} 个 Key 尚未到达 {step}。"
 stopped-unknown:
-  en: "No key in {from} is known to have stopped, but the trail has a gap."
-  zh: "未发现 {from} 中有 Key 中断，但消息轨迹有缺口。"
+  en: "No key in {from} is known to have stopped, but the trail is incomplete."
+  zh: "未发现 {from} 中有 Key 中断，但消息轨迹不完整。"
 stopped-none:
   en: "Every key in {from} has reached its next step, or is still within the usual time."
   zh: "{from} 中的每个 Key 都已继续流转，或仍在通常的时间之内。"
@@ -164,6 +182,7 @@ cli.by-client: {en: "same client", zh: "同一客户端"}
 cli.by-name: {en: "by its name", zh: "依据名称"}
 cli.by-timing: {en: "by timing", zh: "依据时间"}
 cli.elsewhere: {en: "{keys:number} went to {steps} instead", zh: "{keys:number} 个转到了 {steps}"}
+cli.field: {en: "ID in {field}", zh: "ID 字段 {field}"}
 cli.repeated: {en: "its next steps are listed above", zh: "后续步骤见上方"}
 cli.list:
   en: "To list them: {command}"

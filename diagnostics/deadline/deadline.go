@@ -6,6 +6,7 @@ package deadline
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,8 @@ const (
 	NoAcks    = "no-acknowledgements" // the group receives messages but settles none, as a broadcasting group does
 	LiteTopic = "lite-topic"          // the topic holds lite topics
 	NoKeys    = "no-keys"             // none of the messages has a key
+	NoIDs     = "no-ids"              // none of the messages has the rule's business ID in the trail
+	Unindexed = "ids-unindexed"       // the other topic has messages whose business IDs are not in the trail
 )
 
 // lookback is how far before a query's range the group's last activity is searched for, in microseconds.
@@ -65,12 +68,19 @@ func Consumed(ctx context.Context, t trail.Deadlines, q trail.DeadlineQuery, gro
 	return r, err
 }
 
-// Matched checks that the keys of the messages of q appeared in another topic.
+// Matched checks that the keys or business IDs of the messages of q appeared in another topic.
 func Matched(ctx context.Context, t trail.Deadlines, q trail.DeadlineQuery, otherTopic string) (r Result, err error) {
 	r.Misses, err = t.Unmatched(ctx, q, otherTopic)
-	switch total, _ := r.Sum(); {
+	if errors.Is(err, trail.ErrNoIDIndex) {
+		return Result{Unknown: NoIDs}, nil
+	}
+	switch total, missed := r.Sum(); {
 	case !complete(&r.Coverage):
 		r.Unknown = Gap
+	case r.Uncertain > missed: // a few uncertain messages must not silence an alert about many certain ones
+		r.Unknown = Unindexed
+	case total == 0 && r.Unchecked > 0 && len(q.Fields) > 0:
+		r.Unknown = NoIDs
 	case total == 0 && r.Unchecked > 0:
 		r.Unknown = NoKeys
 	}

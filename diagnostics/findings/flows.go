@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -19,7 +20,8 @@ const (
 // A BrokenStep is a step of a flow that many keys no longer reach.
 type BrokenStep struct {
 	From, To                    trail.FlowStep
-	Group                       string // which performs it
+	Group                       string   // which performs it
+	Fields, NextFields          []string // the business IDs that are followed, as in trail.FollowUp
 	SinceMicros, DetectedMicros int64
 	CountedMicros, LastMicros   int64   // the start of the counts, and the last lost key
 	Before                      float64 // the share that used to arrive
@@ -37,6 +39,10 @@ func (b *BrokenStep) Finding() Finding {
 	f := newFinding(StepStopped, title, b.SinceMicros).set("group", b.Group, "topic", b.From.Topic, "from", b.From.String(), "next", b.To.String(),
 		"lost", b.Lost, "keys", b.Keys, "share", float64(b.Lost)/float64(b.Keys), "before", b.Before, "dead", b.Dead,
 		"consumed", b.Lost-b.Dead, "counted", b.CountedMicros, "last", b.LastMicros, "culprit", b.Value)
+	if len(b.Fields) > 0 {
+		f.set("idField", strings.Join(b.Fields, ","), "nextIdField", strings.Join(b.NextFields, ","))
+		f.note("step-by-id", "")
+	}
 	f.ID = fmt.Sprintf("%s-%x", StepStopped, trail.KeyHash(b.From.String()+" "+b.To.String()))
 	f.Severity, f.DetectedMicros = Major, b.DetectedMicros
 	f.Groups, f.Topics = []string{b.Group}, slices.Compact([]string{b.From.Topic, b.To.Topic})
@@ -68,9 +74,13 @@ func (r *Report) With(more []Finding) *Report {
 	return &out
 }
 
-// WithoutFlowsOf returns r without the findings about the steps in some topics. A step reveals that two topics have the same keys.
-func (r *Report) WithoutFlowsOf(hidden func(topic string) bool) *Report {
-	reveals := func(f Finding) bool { return f.Code == StepStopped && slices.ContainsFunc(f.Topics, hidden) }
+// WithoutFlowsOf returns r without the findings about the steps whose values are hidden. A step reveals that two topics have the same
+// values. hidden gets the business IDs that are followed in a topic, if any.
+func (r *Report) WithoutFlowsOf(hidden func(topic string, fields []string) bool) *Report {
+	reveals := func(f Finding) bool {
+		return f.Code == StepStopped && (hidden(f.Topics[0], trail.ParseFields(f.Values["idField"])) ||
+			hidden(f.Topics[len(f.Topics)-1], trail.ParseFields(f.Values["nextIdField"])))
+	}
 	if !slices.ContainsFunc(r.Active, reveals) {
 		return r
 	}

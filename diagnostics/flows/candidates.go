@@ -82,7 +82,7 @@ func (x *index) compareFamilies(a, b *candidate) int {
 	}
 	isRare := func(c, other *candidate) int { return order(4*c.shared < other.shared) }
 	return cmp.Or(isRare(a, b)-isRare(b, a), order(x.isReused(a))-order(x.isReused(b)), order(a.trace)-order(b.trace),
-		reuse(a)-reuse(b), b.shared-a.shared, cmp.Compare(a.prefix, b.prefix))
+		a.identity-b.identity, reuse(a)-reuse(b), b.shared-a.shared, cmp.Compare(a.prefix, b.prefix))
 }
 
 func order(last bool) int {
@@ -144,6 +144,14 @@ func (c *candidate) sharesTraces() bool {
 // mayBeChance reports whether the later step's keys look like an independent counter: numbers in order, with none left out. Two counters
 // have the same keys without being related.
 func (x *index) mayBeChance(c *candidate) bool {
+	return c.looksCounted(x.oneIn, func(key string) (int64, bool) {
+		n, err := strconv.ParseInt(key[len(strings.TrimRight(key, "0123456789")):], 10, 64)
+		return n, err == nil
+	})
+}
+
+// looksCounted is mayBeChance for a function that returns the number of each key, of which one in oneIn is sampled.
+func (c *candidate) looksCounted(oneIn uint64, numberOf func(key string) (int64, bool)) bool {
 	first := c.pairs[0].later
 	if c.sharesTraces() || c.from.Topic == c.to.Topic || first.Timing == trail.TimingFired || len(c.pairs) > 2*len(c.earlier) {
 		return false
@@ -151,19 +159,19 @@ func (x *index) mayBeChance(c *candidate) bool {
 	var numbers []int64
 	ascending, consecutive := 0, 0
 	for _, p := range c.pairs {
-		n, err := strconv.ParseInt(p.key[len(strings.TrimRight(p.key, "0123456789")):], 10, 64)
-		if err != nil {
+		n, ok := numberOf(p.key)
+		if !ok {
 			return false
 		}
 		if len(numbers) > 0 && n > numbers[len(numbers)-1] {
 			ascending++
 			// A sample leaves one number in oneIn on average, and rarely a hole of three times that.
-			consecutive += order(n-numbers[len(numbers)-1] <= 3*int64(x.oneIn)-2)
+			consecutive += order(n-numbers[len(numbers)-1] <= 3*int64(oneIn)-2)
 		}
 		numbers = append(numbers, n)
 	}
 	allowedHoles := (1 - mostly) * float64(ascending)
-	if x.oneIn > 1 { // the share of holes varies more in a small sample
+	if oneIn > 1 { // the share of holes varies more in a small sample
 		allowedHoles += math.Sqrt(float64(ascending)) / 2
 	}
 	isInOrder := float64(ascending) >= mostly*float64(len(numbers))

@@ -24,15 +24,27 @@ type Link struct {
 	Producer             string // the producer group of the latest message on the link
 	// Alternatives lists the steps to which keys go instead of To.
 	Alternatives []trail.FlowStep
+	// Fields and NextFields are as in trail.FollowUp. Both are empty unless business IDs are followed.
+	Fields, NextFields []string
 
-	position int // if not 0, only the key at this position in a message is followed, counted from 1
+	found    family // in which the link was discovered
+	position int    // if not 0, only the key at this position in a message is followed, counted from 1
 }
 
-func (l *Link) family() family { return family{l.KeyPrefix, l.ByTrace} }
+func (l *Link) byID() bool { return len(l.Fields) > 0 }
+
+// family returns the family of the link's names in the index that measures it.
+func (l *Link) family() family {
+	if l.byID() {
+		return family{identity: 1}
+	}
+	return family{prefix: l.KeyPrefix, trace: l.ByTrace}
+}
 
 // FollowUp returns where a key must appear so that it has not stopped.
 func (l *Link) FollowUp() trail.FollowUp {
-	return trail.FollowUp{In: append([]trail.FlowStep{l.To}, l.Alternatives...), KeyPrefix: l.KeyPrefix, ByTrace: l.ByTrace}
+	return trail.FollowUp{In: append([]trail.FlowStep{l.To}, l.Alternatives...), KeyPrefix: l.KeyPrefix, ByTrace: l.ByTrace,
+		Fields: l.Fields, NextFields: l.NextFields}
 }
 
 // discover sets the links.
@@ -74,12 +86,15 @@ func (s *Survey) discover(ctx context.Context) error {
 		all := slices.DeleteFunc(search.candidates, func(c *candidate) bool {
 			c.findPerformer(s.q.NowMicros)
 			// Timing cannot link sequential keys: two unrelated producers with the same rate send each number a fixed time apart.
-			isChance := !c.isRelated && search.mayBeChance(c)
-			if isChance {
+			isChance := !c.isRelated && (c.identity == 0 && search.mayBeChance(c) || c.identity > 0 && s.identityMayBeChance(search.index, c))
+			if isChance && !s.needsEvidence(c) {
 				s.obstacle[c.from.Topic], s.obstacle[c.to.Topic] = Counters, Counters
 			}
 			return isChance
 		})
+		if slices.ContainsFunc(all, func(c *candidate) bool { return !s.needsEvidence(c) && c.isRelated }) {
+			all = slices.DeleteFunc(all, s.needsEvidence)
+		}
 		chosen := search.choose(slices.Clone(all))
 		for _, c := range all {
 			if slices.Contains(chosen, c) {
@@ -93,7 +108,16 @@ func (s *Survey) discover(ctx context.Context) error {
 	s.Links = append(s.Links, slices.DeleteFunc(joined, func(l *Link) bool { return s.leadsTo(l.From, l.To, map[trail.FlowStep]bool{}) })...)
 	slices.SortFunc(s.Links, func(a, b *Link) int { return cmp.Or(compareSteps(a.From, b.From), compareSteps(a.To, b.To)) })
 	s.findAlternatives()
+	for _, l := range s.Links {
+		if l.found.identity > 0 {
+			s.setFields(l, s.identities[l.found.identity-1])
+		}
+	}
 	return nil
+}
+
+func (s *Survey) needsEvidence(c *candidate) bool {
+	return c.identity > 0 && s.identities[c.identity-1].needsEvidence
 }
 
 // joins reports whether the consumer that sends a step's messages needs c's message as well as that of the chosen candidate.
@@ -114,10 +138,26 @@ func (s *Survey) leadsTo(from, to trail.FlowStep, visited map[trail.FlowStep]boo
 func (s *Survey) leavesKeysBehind(x *index, c *candidate) bool {
 	partly := 0
 	for _, p := range c.pairs {
+		if c.identity > 0 {
+			partly += order(s.positionOfKey(c, p) > 0)
+			continue
+		}
 		isLeft := func(key string) bool { return s.familyOf(key) == c.family && !slices.Contains(p.later.Keys, key) }
 		partly += order(len(p.earlier.Keys) <= maxKeysOfCase && slices.ContainsFunc(p.earlier.Keys, isLeft))
 	}
 	return float64(partly) >= mostly*float64(len(c.pairs)) && 3*x.keys[part{c.to, c.family}] < 2*x.keys[part{c.from, c.family}]
+}
+
+// positionOfKey returns which of the earlier message's keys links a pair of an identity, counted from 1. It returns 0 unless the
+// message has several keys in that identity, of which the later message has only one.
+func (s *Survey) positionOfKey(c *candidate, p pair) int {
+	fields, prefix := s.identities[c.identity-1].in(c.from.Topic)
+	values, later := s.expected(&trail.FollowUp{Fields: fields, KeyPrefix: prefix}, p.earlier.values.message()), s.identityNames(p.later)
+	passed := slices.DeleteFunc(slices.Clone(values), func(v trail.Value) bool { return !slices.Contains(later, idName(c.family, v.Hash)) })
+	if len(values) < 2 || len(values) > maxKeysOfCase || len(passed) != 1 {
+		return 0
+	}
+	return slices.Index(p.earlier.values.keys, passed[0].Key) + 1
 }
 
 // maxKeysOfCase is the number of keys beyond which a message is a batch of cases.
@@ -125,10 +165,13 @@ const maxKeysOfCase = 4
 
 func (s *Survey) linkOf(x *index, c *candidate) *Link {
 	l := &Link{From: c.from, To: c.to, KeyPrefix: c.prefix, ByTrace: c.trace, Reused: x.isReused(c),
-		Group: c.group, GroupEvidence: c.evidence}
+		Group: c.group, GroupEvidence: c.evidence, found: c.family}
 	l.Producer = c.pairs[len(c.pairs)-1].later.ProducerGroup
 	if s.leavesKeysBehind(x, c) {
 		l.Reused, l.position = true, slices.Index(c.pairs[0].earlier.Keys, c.pairs[0].key)+1
+		if c.identity > 0 {
+			l.position = s.positionOfKey(c, c.pairs[0])
+		}
 	}
 	if l.Group == "" {
 		l.Candidates = c.holders
@@ -288,7 +331,7 @@ func (s *Survey) findAlternatives() {
 	for _, l := range s.Links {
 		for _, other := range s.Links {
 			independent := l.Group != "" && other.Group != "" && l.Group != other.Group
-			if other != l && other.From == l.From && other.family() == l.family() && !l.Reused && !independent && s.excludes(l, other) {
+			if other != l && other.From == l.From && other.found == l.found && !l.Reused && !independent && s.excludes(l, other) {
 				l.Alternatives = append(l.Alternatives, other.To)
 			}
 		}
@@ -306,7 +349,7 @@ func (s *Survey) rareBranches(l *Link) []trail.FlowStep {
 			next := x.round(m, n)
 			arrived := slices.ContainsFunc(next, func(o *seen) bool { return o.step == l.To })
 			for _, o := range next {
-				if only, known := instead[o.step]; n.family == l.family() && o.ProducerGroup == l.Producer && l.Producer != "" {
+				if only, known := instead[o.step]; n.family == l.found && o.ProducerGroup == l.Producer && l.Producer != "" {
 					instead[o.step] = !arrived && (only || !known)
 				}
 			}
@@ -324,7 +367,7 @@ func (s *Survey) excludes(a, b *Link) bool {
 	var toA, toB, toBoth int
 	for _, m := range x.messages[a.From] {
 		for _, n := range x.names[m] {
-			if n.family != a.family() {
+			if n.family != a.found {
 				continue
 			}
 			next := x.round(m, n)

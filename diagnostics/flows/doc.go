@@ -10,6 +10,10 @@
 //  3. Of several candidates, the one with the best evidence wins. Without evidence the earliest wins, because an arrow that skips a
 //     step is still true, and one between two parallel steps is not.
 //
+// Business IDs are followed by their keyed hashes. A census of a second sample finds the identities: sets of fields, and of keys, that
+// identify the same cases in several topics (identity.go). Each identity then acts as one more family of keys. If keys suffice, there
+// are no identities, and the second sample is discarded.
+//
 // [Read] takes the sample, and a [Survey] then yields funnels. [Survey.Stopped] checks every key of one link. A [Watcher] reports the
 // links that used to be reliable. The package reads no clock.
 package flows

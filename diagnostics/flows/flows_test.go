@@ -29,16 +29,19 @@ type world struct {
 	records  trail.Sample
 	gaps     []trail.Gap
 	now      int64
+	keyless  bool // whether each key moves into the body
 	waiting  bool // whether the queried messages are still unacknowledged
 }
 
 func newWorld() *world { return &world{Rand: rand.New(rand.NewPCG(3, 4)), now: begin + 600*second} }
 
-// send stores a message at a time since begin, and lets some groups hold it for five seconds.
+// send stores a message at a time since begin, and lets some groups hold it for five seconds. A key of the form field=value is a
+// business ID.
 func (w *world) send(step string, at int64, keys string, groups ...string) {
 	s, offset := trail.ParseFlowStep(step), int64(len(w.messages))
 	w.messages = append(w.messages, trail.Message{ID: fmt.Sprint(offset), Topic: s.Topic, Tag: s.Tag, Keys: strings.Fields(keys), QueueOffset: offset,
 		AppendedMicros: begin + at, ProducerClient: "sender of " + s.Topic})
+	w.index(&w.messages[offset])
 	for _, g := range groups {
 		group, client, _ := strings.Cut(g, "@")
 		w.records.Deliveries = append(w.records.Deliveries, trail.Delivery{Topic: s.Topic, Group: group, Client: client, From: offset, To: offset + 1,
@@ -69,6 +72,8 @@ func (w *world) CountStored(context.Context, int64, int64) (map[string]uint64, e
 	return counts, nil
 }
 
+func (w *world) IDHasher() *trail.IDHasher { return testHasher }
+
 func (w *world) Rates(context.Context, int64, int64, int64, string, string) ([]trail.Rate, error) {
 	panic("no world has that many messages")
 }
@@ -90,6 +95,9 @@ func (w *world) Handlings(context.Context, []trail.Message) (trail.Sample, error
 }
 
 func (w *world) Unfollowed(_ context.Context, q trail.UnfollowedQuery, visit func(*trail.Message) error) error {
+	if q.ByID() {
+		return w.unfollowedIDs(&q, visit)
+	}
 	keys := slices.DeleteFunc(slices.Clone(q.Keys), func(key string) bool {
 		return slices.ContainsFunc(w.messages, func(m trail.Message) bool { return m.Topic == q.In[0].Topic && slices.Contains(m.Keys, key) })
 	})
@@ -250,8 +258,12 @@ func TestDiscovery(t *testing.T) {
 		{"a constant key", func(w *world, _ int, at int64, _ string) { w.send("a", at, "shop", "g"); w.send("b", at+ms, "shop") }, ConstantKey},
 		{"no keys", func(w *world, _ int, at int64, _ string) { w.send("a", at, "", "g"); w.send("b", at+ms, "") }, NoKeys},
 	} {
-		for _, cases := range []int{300, 6000} { // the second is sampled
-			w := newWorld()
+		for _, variant := range []struct {
+			cases   int // more than perTopic are sampled
+			keyless bool
+		}{{300, false}, {6000, false}, {300, true}, {6000, true}} {
+			w, cases := newWorld(), variant.cases
+			w.keyless = variant.keyless
 			w.each(cases, func(i int, at int64, key string) { c.build(w, i, at, key) })
 			s := w.survey(t)
 			var got []string
@@ -277,7 +289,7 @@ func TestDiscovery(t *testing.T) {
 				}
 			}
 			if strings.Join(got, " ") != c.want && !alike {
-				t.Errorf("%s, %d cases: got %q, want %q", c.name, cases, got, c.want)
+				t.Errorf("%s, %+v: got %q, want %q", c.name, variant, got, c.want)
 			}
 		}
 	}
@@ -357,6 +369,11 @@ func watch(t *testing.T, watcher *Watcher, w *world, judge Judge) ([]findings.Fi
 }
 
 func TestWatcher(t *testing.T) {
+	t.Run("keys", func(t *testing.T) { testWatcher(t, false) })
+	t.Run("business IDs", func(t *testing.T) { testWatcher(t, true) })
+}
+
+func testWatcher(t *testing.T, keyless bool) {
 	for _, c := range []struct {
 		name    string
 		follows func(w *world, i int) bool
@@ -371,7 +388,7 @@ func TestWatcher(t *testing.T) {
 		{"a few stray keys", func(_ *world, i int) bool { return i < 495 }, false, ""},
 	} {
 		w, watcher := newWorld(), Watcher{}
-		w.waiting = c.waiting
+		w.waiting, w.keyless = c.waiting, keyless
 		var lost []string
 		w.each(500, func(i int, at int64, key string) {
 			if c.follows(w, i) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -12,11 +13,11 @@ import (
 const (
 	NoMessages  = "no-messages"  // it has none in the range
 	TooFew      = "too-few"      // it has too few
-	NoKeys      = "no-keys"      // they have neither keys nor trace IDs
+	NoKeys      = "no-keys"      // they have no keys, business IDs or trace IDs
 	ConstantKey = "constant-key" // they have only a few different keys
 	ReusedKeys  = "reused-keys"  // the keys come back, and no other topic follows them closely
 	Counters    = "counters"     // the keys are equal to another topic's, but may be two counters
-	Unrelated   = "unrelated"    // no other topic has its keys or trace IDs
+	Unrelated   = "unrelated"    // no other topic has its keys, business IDs or trace IDs
 )
 
 // Limits of a funnel.
@@ -50,6 +51,12 @@ type Row struct {
 	Candidates    []string `json:"candidates"` // if the group is unknown, those that may perform the step
 	ByTrace       bool     `json:"byTrace"`    // whether the steps share trace IDs instead of keys
 	KeyPrefix     string   `json:"keyPrefix"`  // if not empty, only the keys with this prefix are followed
+	// the business ID that is followed in the step that it follows, such as orderSn; several are separated by commas, and (key) is the message's key; empty if only keys or trace IDs are followed
+	IDField string `json:"idField"`
+	// the same for this step and its alternatives; in the first row, it is the field that the second row follows
+	NextIDField string `json:"nextIdField"`
+	// the messages whose business IDs may be missing from the trail
+	Unindexed Unindexed `json:"unindexed"`
 	// whether keys do not identify single cases, like a customer's ID; the counts are then of messages, and no list of keys is available
 	Reused       bool             `json:"reused"`
 	Alternatives []trail.FlowStep `json:"alternatives"` // the steps to which keys go instead
@@ -61,7 +68,7 @@ type Row struct {
 	Elsewhere int    `json:"elsewhere"` // keys that have taken an alternative
 	Scheduled int    `json:"scheduled"` // keys whose message for this step was scheduled or is transactional, and has not been delivered
 	Underway  int    `json:"underway"`  // keys that are still within the usual time
-	Unknown   int    `json:"unknown"`   // keys that could not be followed for that long, because of a gap or the end of a sampled period
+	Unknown   int    `json:"unknown"`   // keys that could not be followed for that long, because of a gap, the end of a sampled period or unindexed messages
 	Missing   int    `json:"missing"`   // keys that have not arrived in the usual time
 	// the share that has reached the step, from 0 to 1, among the keys that have had the usual time; -1 if none has
 	Share        float64 `json:"share"`
@@ -147,7 +154,7 @@ func (s *Survey) funnelsFrom(mayStart func(trail.FlowStep) bool) (all []Funnel) 
 		s.addRows(&f, step, 1, own)
 		start, next := &f.Rows[0], &f.Rows[1]
 		start.Keys, start.Reached, start.OneIn, start.Exact, start.Share = next.Keys, next.Keys, next.OneIn, next.Exact, 1
-		f.Headline = 1
+		start.NextIDField, f.Headline = next.IDField, 1
 		for i, r := range f.Rows {
 			if worst := &f.Rows[f.Headline]; cmp.Or(order(r.Worsened)-order(worst.Worsened), r.Missing*int(r.OneIn)-worst.Missing*int(worst.OneIn)) > 0 {
 				f.Headline = i
@@ -183,8 +190,10 @@ func (s *Survey) RowOf(l *Link) Row {
 	r := Row{Step: l.To, From: l.From, Depth: 1, Producer: s.producerOf(l.To), Group: l.Group, GroupEvidence: l.GroupEvidence,
 		Candidates: l.Candidates, ByTrace: l.ByTrace, KeyPrefix: l.KeyPrefix, Reused: l.Reused, Alternatives: l.Alternatives,
 		OneIn: max(m.oneIn, 1), Exact: m.oneIn <= 1 && s.Whole, Keys: len(m.passages), Share: -1,
-		MedianMicros: m.median, P99Micros: m.p99, UsualMicros: m.usual, link: l}
-	counts := map[state]*int{reached: &r.Reached, elsewhere: &r.Elsewhere, scheduled: &r.Scheduled, underway: &r.Underway, unwatched: &r.Unknown, missing: &r.Missing}
+		MedianMicros: m.median, P99Micros: m.p99, UsualMicros: m.usual, link: l,
+		IDField: strings.Join(l.Fields, ","), NextIDField: strings.Join(l.NextFields, ","), Unindexed: m.unindexed}
+	counts := map[state]*int{reached: &r.Reached, elsewhere: &r.Elsewhere, scheduled: &r.Scheduled, underway: &r.Underway, unwatched: &r.Unknown,
+		unindexed: &r.Unknown, missing: &r.Missing}
 	for _, p := range m.passages {
 		*counts[p.state]++
 		if p.state == missing {
@@ -253,9 +262,13 @@ func (s *Survey) producerOf(step trail.FlowStep) (most string) {
 func (s *Survey) Obstacle(topic string) string {
 	messages, keys := 0, map[string]bool{}
 	for _, m := range s.messages {
-		if m.Topic == topic {
+		if m.Topic == topic && !m.onlyByID {
 			messages, keys[joinKeys(m.Keys)+m.TraceIn] = messages+1, true
 		}
+	}
+	distinct := len(keys)
+	if p := s.distinctIDs[topic]; p != nil && p.values > distinct {
+		messages, distinct = p.occurrences, p.values
 	}
 	switch {
 	case s.stored[topic] == 0:
@@ -266,15 +279,16 @@ func (s *Survey) Obstacle(topic string) string {
 		return s.obstacle[topic]
 	case messages == 0:
 		return NoKeys
-	case len(keys) < minKeys:
+	case distinct < minKeys:
 		return ConstantKey
-	case float64(messages) >= reusedFrom*float64(len(keys)):
+	case float64(messages) >= reusedFrom*float64(distinct):
 		return ReusedKeys
 	}
 	return Unrelated
 }
 
-// LinkBetween returns the link between two steps. If none was discovered, it returns one for the most frequent kind of key.
+// LinkBetween returns the link between two steps. If none was discovered, it returns one for their best identity, or else for the
+// most frequent kind of key.
 func (s *Survey) LinkBetween(from, to trail.FlowStep) *Link {
 	within := func(asked, step trail.FlowStep) bool {
 		return asked.Topic == step.Topic && (step.Tag == "" || asked.Tag == step.Tag)
@@ -294,6 +308,14 @@ func (s *Survey) LinkBetween(from, to trail.FlowStep) *Link {
 		return new(*fits[0])
 	}
 	l, counts := &Link{From: from, To: to}, map[family]int{}
+	for _, id := range s.identities {
+		earlier, _ := id.in(from.Topic)
+		later, _ := id.in(to.Topic)
+		if len(earlier) > 0 && len(later) > 0 {
+			s.setFields(l, id)
+			return l
+		}
+	}
 	for _, m := range s.messages {
 		for i := 0; has(from, m) && i < len(m.Keys); i++ {
 			f := s.familyOf(m.Keys[i])

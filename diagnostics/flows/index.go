@@ -19,21 +19,30 @@ const (
 	sameOccasion = 5 * time.Second
 )
 
-// A family is a kind of key: those with one prefix, those without, or trace IDs.
+// A family is a kind of key: those with one prefix, those without, trace IDs, or the values of an identity.
 type family struct {
-	prefix string
-	trace  bool
+	prefix   string
+	trace    bool
+	identity int // its position in Survey.identities, counted from 1
 }
 
 // hides reports whether f's prefix also matches the keys of another family.
 func (f family) hides(other family) bool {
-	return f != other && !f.trace && !other.trace && strings.HasPrefix(other.prefix, f.prefix)
+	return f != other && !f.trace && !other.trace && f.identity+other.identity == 0 && strings.HasPrefix(other.prefix, f.prefix)
 }
 
-// A name is a key or a trace ID.
+// A name is a key, a trace ID or the value of an identity.
 type name struct {
 	family
 	text string
+	hash int64 // the keyed hash, for the value of an identity
+}
+
+func (n name) isSampled(oneIn uint64) bool {
+	if n.identity > 0 {
+		return isSampled(n.hash, oneIn)
+	}
+	return n.text != "" && trail.KeyHash(n.text)%oneIn == 0
 }
 
 // A part is the keys of one family in one step.
@@ -69,28 +78,59 @@ func prefixOf(key string) string {
 	return key[:digit]
 }
 
-// index returns the index for a sampling rate.
+type indexKey struct {
+	oneIn      uint64
+	identities bool
+}
+
+// index returns the index in which links are discovered at a sampling rate.
 func (s *Survey) index(oneIn uint64) *index {
-	if s.indexes[oneIn] != nil {
-		return s.indexes[oneIn]
+	if len(s.identities) == 0 {
+		return s.keyIndex(oneIn)
 	}
+	key := indexKey{oneIn, true}
+	if s.indexes[key] == nil {
+		s.indexes[key] = s.newIndex(oneIn, func(m *seen) []name {
+			own := slices.DeleteFunc(s.keyNames(m), func(n name) bool { return !n.trace && s.isInIdentity(m.Topic, n.family) })
+			return append(own, s.identityNames(m)...)
+		})
+	}
+	return s.indexes[key]
+}
+
+// keyIndex returns the index of keys and trace IDs at a sampling rate.
+func (s *Survey) keyIndex(oneIn uint64) *index {
+	key := indexKey{oneIn: oneIn}
+	if s.indexes[key] == nil {
+		s.indexes[key] = s.newIndex(oneIn, s.keyNames)
+	}
+	return s.indexes[key]
+}
+
+func (s *Survey) keyNames(m *seen) []name {
+	if m.onlyByID {
+		return nil
+	}
+	names := make([]name, 0, len(m.Keys)+1)
+	for _, key := range m.Keys {
+		names = append(names, name{family: s.familyOf(key), text: key})
+	}
+	return append(names, name{family: family{trace: true}, text: m.TraceIn})
+}
+
+func (s *Survey) newIndex(oneIn uint64, namesOf func(*seen) []name) *index {
 	x := &index{oneIn: oneIn, byName: map[name][]*seen{}, names: map[*seen][]name{}, keys: map[part]int{}, returns: map[part]int{},
 		messages: map[trail.FlowStep][]*seen{}}
-	s.indexes[oneIn] = x
 	for _, m := range s.messages {
 		if s.oneIn[m.Topic] > oneIn {
 			continue
 		}
-		add := func(n name) {
+		for _, n := range namesOf(m) {
 			isRepeated := len(x.byName[n]) > 0 && x.byName[n][len(x.byName[n])-1] == m
-			if n.text != "" && trail.KeyHash(n.text)%oneIn == 0 && !isRepeated {
+			if n.isSampled(oneIn) && !isRepeated {
 				x.byName[n], x.names[m] = append(x.byName[n], m), append(x.names[m], n)
 			}
 		}
-		for _, key := range m.Keys {
-			add(name{s.familyOf(key), key})
-		}
-		add(name{family{trace: true}, m.TraceIn})
 		if len(x.names[m]) > 0 {
 			x.messages[m.step] = append(x.messages[m.step], m)
 		}

@@ -20,13 +20,14 @@ const (
 	scheduled       // its next message has been sent, but not delivered
 	underway        // it is still within the usual time
 	unwatched       // the sample or the trail ends before the usual time is over
+	unindexed       // its follow-up may be a message whose business IDs are not in the trail
 	missing
 )
 
 // A passage is a key's arrival in a link's earlier step.
 type passage struct {
 	*seen
-	key   string
+	key   name
 	state state
 	took  int64
 }
@@ -37,6 +38,8 @@ type measurement struct {
 	oneIn       uint64
 	median, p99 int64
 	usual       int64 // after which a key is missing
+	unindexed   Unindexed
+	lastUnknown int64 // the time of the last passage in the state unindexed
 }
 
 func has(step trail.FlowStep, m *seen) bool {
@@ -50,14 +53,14 @@ func (s *Survey) measure(l *Link) *measurement {
 	for _, step := range l.FollowUp().In {
 		out.oneIn = max(out.oneIn, s.oneIn[step.Topic])
 	}
-	x, counted := s.index(max(out.oneIn, 1)), map[name]bool{}
+	x, counted := s.linkIndex(l, max(out.oneIn, 1)), map[name]bool{}
 	for _, m := range s.messages {
 		if !has(l.From, m) || m.AppendedMicros >= s.q.ToMicros {
 			continue
 		}
 		var own []passage
 		for _, n := range x.names[m] {
-			isFollowed := l.position == 0 || slices.Index(m.Keys, n.text)+1 == l.position
+			isFollowed := l.position == 0 || l.byID() || slices.Index(m.Keys, n.text)+1 == l.position
 			if isFollowed && n.family == l.family() && !counted[n] && x.byName[n] != nil {
 				counted[n], own = !l.Reused, append(own, x.follow(l, m, n))
 			}
@@ -81,23 +84,41 @@ func (s *Survey) measure(l *Link) *measurement {
 		out.usual = max(out.usual, min(2*out.p99, 10*max(out.median, delays[len(delays)/4])))
 	}
 	sent := s.undeliveredKeys(l)
+	out.unindexed = s.shapes.unindexed(l.From, new(l.FollowUp()))
 	for i := range out.passages {
-		if p := &out.passages[i]; p.state == missing && sent[p.key] {
+		switch p := &out.passages[i]; {
+		case p.state != missing:
+		case sent[p.key.text]:
 			p.state = scheduled
-		} else if p.state == missing {
+		case p.AppendedMicros <= out.unindexed.UntilMicros:
+			p.state, out.lastUnknown = unindexed, p.AppendedMicros
+		default:
 			p.state = s.lateness(s.Periods, p.AppendedMicros, out.usual)
 		}
 	}
 	return out
 }
 
-// undeliveredKeys returns the keys and trace IDs of the scheduled and half messages for a link's later steps.
+// linkIndex returns the index in which a link is measured. It depends only on the link's description, which may come from an earlier survey.
+func (s *Survey) linkIndex(l *Link, oneIn uint64) *index {
+	if l.byID() {
+		return s.newIndex(oneIn, s.linkNames(l))
+	}
+	return s.keyIndex(oneIn)
+}
+
+// undeliveredKeys returns the texts of the names of the scheduled and half messages for a link's later steps.
 func (s *Survey) undeliveredKeys(l *Link) map[string]bool {
 	keys, steps := map[string]bool{}, l.FollowUp().In
 	for _, m := range s.undelivered {
 		if slices.ContainsFunc(steps, func(step trail.FlowStep) bool { return has(step, m) }) {
 			for _, key := range append(slices.Clip(m.Keys), m.TraceIn) {
 				keys[key] = true
+			}
+			if l.byID() {
+				for _, n := range s.linkNames(l)(m) {
+					keys[n.text] = true
+				}
 			}
 		}
 	}
@@ -116,7 +137,7 @@ func (s *Survey) lateness(periods []Period, at, usual int64) state {
 }
 
 func (x *index) follow(l *Link, m *seen, n name) passage {
-	p, others := passage{seen: m, key: n.text, state: missing}, x.byName[n]
+	p, others := passage{seen: m, key: n, state: missing}, x.byName[n]
 	if l.Reused {
 		others = x.round(m, n)
 	}
@@ -136,7 +157,10 @@ func (x *index) follow(l *Link, m *seen, n name) passage {
 
 // judged returns the passages that have had their usual time, so that the quick ones do not outweigh the others.
 func (s *Survey) judged(m *measurement) []passage {
-	return slices.DeleteFunc(slices.Clone(m.passages), func(p passage) bool { return s.lateness(s.Periods, p.AppendedMicros, m.usual) != missing })
+	return slices.DeleteFunc(slices.Clone(m.passages), func(p passage) bool {
+		// While a follow-up may be unindexed, only arrivals are known. Counting them would make the step look reliable.
+		return s.lateness(s.Periods, p.AppendedMicros, m.usual) != missing || p.AppendedMicros <= m.lastUnknown
+	})
 }
 
 // A shift is the moment from which a different share of keys has gone missing.

@@ -30,6 +30,7 @@ const (
 // A Source is the part of the trail that flows are derived from.
 type Source interface {
 	trail.Flows
+	IDHasher() *trail.IDHasher
 	Coverage(ctx context.Context, fromMicros, toMicros int64) trail.Coverage
 	Rates(ctx context.Context, fromMicros, toMicros, stepMicros int64, topic, group string) ([]trail.Rate, error)
 }
@@ -42,6 +43,8 @@ type Query struct {
 	Includes func(topic string) bool
 	// Traffic may hold the range's traffic, if the caller has already read it.
 	Traffic *trail.Traffic
+	// Known lists links by business IDs that must be measurable even if the range no longer shows them.
+	Known []*Link
 }
 
 // A Period is a time range.
@@ -70,7 +73,12 @@ type Survey struct {
 	familyOf    func(key string) family
 	split       map[string]bool   // the topics whose tags are steps
 	obstacle    map[string]string // by topic, why its keys may not lead anywhere
-	indexes     map[uint64]*index // by sampling rate
+	indexes     map[indexKey]*index
+
+	hasher      *trail.IDHasher // nil if business IDs are not indexed
+	identities  []*identity
+	distinctIDs map[string]*profile // by topic, the field that has the most different values
+	shapes      shapes              // of the topics that are followed by business IDs
 }
 
 // seen is a sampled message.
@@ -78,6 +86,8 @@ type seen struct {
 	trail.Message
 	step     trail.FlowStep
 	handlers []handling // nil unless they were read
+	values   *carrier   // nil unless it is in the sample of business IDs
+	onlyByID bool       // it is not in the sample of keys
 }
 
 // sentMicros returns when the application sent the message. For a scheduled one, that is by the producer's clock.
@@ -93,7 +103,8 @@ func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
 	q.ToMicros = min(q.ToMicros, q.NowMicros)
 	end := min(q.NowMicros, q.ToMicros+min(q.ToMicros-q.FromMicros, maxFollowOn.Microseconds()))
 	// Read the coverage first. Rows that are shipped after the sample was taken must not count as evidence for it.
-	s := &Survey{q: q, source: source, Coverage: source.Coverage(ctx, q.FromMicros, end), obstacle: map[string]string{}, indexes: map[uint64]*index{}}
+	s := &Survey{q: q, source: source, Coverage: source.Coverage(ctx, q.FromMicros, end), obstacle: map[string]string{}, indexes: map[indexKey]*index{},
+		hasher: source.IDHasher()}
 	if err := s.countStored(ctx, end); err != nil {
 		return nil, err
 	}
@@ -110,7 +121,6 @@ func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
 		return nil, err
 	}
 	s.Periods = withoutGaps(windows, &s.Coverage)
-	s.familyOf = s.families()
 	s.chooseSteps()
 	return s, s.discover(ctx)
 }
@@ -245,9 +255,8 @@ func (s *Survey) readSample(ctx context.Context, windows []Period) error {
 }
 
 func (s *Survey) tryToRead(ctx context.Context, windows []Period) error {
-	type identity struct{ topic, tag, id string }
-	known, repeats, keys := map[identity]bool{}, map[identity]int{}, 0
-	s.messages, s.undelivered = nil, nil
+	known, repeats, keys := map[copyOf]bool{}, map[copyOf]int{}, 0
+	s.messages, s.undelivered, s.identities, s.distinctIDs, s.shapes = nil, nil, nil, map[string]*profile{}, shapes{}
 	for _, w := range windows {
 		err := s.source.SampleKeys(ctx, w.FromMicros, w.ToMicros, s.oneIn, func(m *trail.Message) error {
 			if len(m.Keys) > maxKeysOfCase { // a batch
@@ -262,7 +271,7 @@ func (s *Survey) tryToRead(ctx context.Context, windows []Period) error {
 				s.undelivered = append(s.undelivered, &seen{Message: trail.Message{Topic: m.RealTopic, Tag: m.Tag, Keys: m.Keys, TraceIn: m.TraceIn}})
 				return nil
 			}
-			copied, key := identity{m.Topic, m.Tag, m.ID}, identity{m.Topic, m.Tag, m.TraceIn + joinKeys(m.Keys)}
+			copied, key := copyOf{m.Topic, m.Tag, m.ID}, copyOf{m.Topic, m.Tag, m.TraceIn + joinKeys(m.Keys)}
 			repeats[key]++
 			if known[copied] || repeats[key] > maxRepeats {
 				return nil
@@ -274,8 +283,13 @@ func (s *Survey) tryToRead(ctx context.Context, windows []Period) error {
 			return err
 		}
 	}
+	s.sortMessages()
+	s.familyOf = s.families()
+	return s.readIDs(ctx, windows)
+}
+
+func (s *Survey) sortMessages() {
 	slices.SortFunc(s.messages, func(a, b *seen) int {
 		return cmp.Or(cmp.Compare(a.AppendedMicros, b.AppendedMicros), cmp.Compare(a.Position, b.Position), cmp.Compare(a.Broker, b.Broker))
 	})
-	return nil
 }

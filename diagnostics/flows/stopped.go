@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -24,7 +26,7 @@ const (
 	Expired  = "expired"  // retention deleted it first
 	Underway = "underway" // it is still within the usual time
 	NoGroup  = "no-group" // nothing followed, and no consumer group is known to perform the step
-	Unknown  = "unknown"  // the trail has a gap
+	Unknown  = "unknown"  // the trail has a gap, or lacks the business IDs of a message that may have followed
 )
 
 // Reasons lists those values.
@@ -36,8 +38,9 @@ const (
 	MaxStopped = 200_000
 	// keysPerPart limits the keys of the later step that the store holds in memory at once.
 	keysPerPart     = 1_000_000
-	confirmedAtOnce = 10_000 // keys in one query
-	compared        = 300    // messages on each side
+	valuesPerBatch  = businessid.MaxIDs / 4 // the store allows four times keysPerPart
+	confirmedAtOnce = 10_000                // keys in one query
+	compared        = 300                   // messages on each side
 )
 
 // ErrTooManyStopped reports that a list exceeds MaxStopped.
@@ -53,17 +56,53 @@ type Reason struct {
 
 // A Stop is a key that has not reached the next step.
 type Stop struct {
-	Key          string `json:"key"`          // the key, or the trace ID
-	Reason       string `json:"reason"`       // why; see Reason
-	ID           string `json:"id"`           // ID of its message in the earlier step
-	StoredMicros int64  `json:"storedMicros"` // when that message was stored, in Unix microseconds
-	Consumer     string `json:"consumer"`     // the client that acknowledged it; may be empty
+	Key          string `json:"key"`             // the key, the trace ID or the business ID; empty if the ID could not be read from the log
+	Field        string `json:"field,omitempty"` // for a business ID, the field that has it
+	Reason       string `json:"reason"`          // why; see Reason
+	ID           string `json:"id"`              // ID of its message in the earlier step
+	StoredMicros int64  `json:"storedMicros"`    // when that message was stored, in Unix microseconds
+	Consumer     string `json:"consumer"`        // the client that acknowledged it; may be empty
 
-	place reconcile.Stored
+	place    reconcile.Stored
+	position int64
+	name     name
 }
 
-func stopOf(m *trail.Message, key string) Stop {
-	return Stop{Key: key, ID: m.ID, StoredMicros: m.AppendedMicros, place: reconcile.StoredOf(m)}
+// Message returns what is needed to read the value of a stop's business ID from the log. Its IDs have only that one.
+func (s *Stop) Message(topic string) trail.Message {
+	return trail.Message{ID: s.ID, Topic: topic, Broker: s.place.Broker, QueueID: s.place.QueueID, QueueOffset: s.place.Offset, Position: s.position,
+		AppendedMicros: s.StoredMicros, IDs: trail.IDSet{Fields: []string{s.Field}, Hashes: []int64{s.name.hash}}}
+}
+
+// stopsOf returns a stop for each value of a message that a link follows.
+func (s *Survey) stopsOf(l *Link, m *trail.Message) (stops []Stop) {
+	stop := Stop{ID: m.ID, StoredMicros: m.AppendedMicros, place: reconcile.StoredOf(m), position: m.Position}
+	if !l.byID() {
+		for _, key := range m.Keys {
+			stop.Key, stop.name = key, name{family: l.family(), text: key}
+			stops = append(stops, stop)
+		}
+		return stops
+	}
+	for _, v := range new(l.FollowUp()).Expected(m, s.hasher) {
+		stop.Key, stop.Field, stop.name = v.Key, "", idName(l.family(), v.Hash)
+		if v.Key == "" {
+			stop.Field = v.Field
+		}
+		stops = append(stops, stop)
+	}
+	return stops
+}
+
+// stopOf returns the stop of a sampled key.
+func (s *Survey) stopOf(l *Link, p passage) Stop {
+	m := p.Message
+	m.Keys = []string{p.key.text}
+	if l.byID() {
+		m.Keys, m.IDs = p.values.keys, p.values.ids
+	}
+	stops := s.stopsOf(l, &m)
+	return stops[slices.IndexFunc(stops, func(stop Stop) bool { return stop.name == p.key })]
 }
 
 // explain sets the reason of each stop, and removes those whose keys have arrived after all. It also returns the coverage since the
@@ -98,6 +137,19 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 		}
 	}
 	stops, err := s.confirm(ctx, l, stops)
+	if err != nil || len(stops) == 0 {
+		return nil, coverage, err
+	}
+	// Count these last, so that they include every message that the search for follow-ups has seen.
+	u, err := CountUnindexed(ctx, s.source, l.From, new(l.FollowUp()), Period{stops[0].StoredMicros, math.MaxInt64})
+	for i := range stops {
+		if stop := &stops[i]; stop.StoredMicros <= u.UntilMicros && (stop.Reason == Consumed || stop.Reason == NoGroup) {
+			stop.Reason = Unknown
+		}
+	}
+	if u.UntilMicros > r.Unindexed.UntilMicros {
+		r.Unindexed.Later, r.Unindexed.UntilMicros = max(u.Later, r.Unindexed.Later), u.UntilMicros
+	}
 	return stops, coverage, err
 }
 
@@ -110,16 +162,19 @@ func periodOf(stops []Stop) Period {
 // for follow-ups and the search for outcomes, and a sample does not cover all later times.
 func (s *Survey) confirm(ctx context.Context, l *Link, stops []Stop) ([]Stop, error) {
 	consumed := slices.DeleteFunc(slices.Clone(stops), func(stop Stop) bool { return stop.Reason != Consumed })
-	missing := map[string]bool{}
-	for some := range slices.Chunk(consumed, confirmedAtOnce) {
+	missing, atOnce := map[name]bool{}, confirmedAtOnce
+	if l.byID() { // the values are compared in memory, not listed in the query
+		atOnce = MaxStopped
+	}
+	for some := range slices.Chunk(consumed, atOnce) {
 		p := periodOf(some)
-		q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: p.FromMicros, ToMicros: p.ToMicros}
+		q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: p.FromMicros, ToMicros: p.ToMicros, Hashes: map[int64]bool{}}
 		for i := range some {
-			q.Keys = append(q.Keys, some[i].Key)
+			q.Keys, q.Hashes[some[i].name.hash] = append(q.Keys, some[i].Key), true
 		}
 		err := s.source.Unfollowed(ctx, q, func(m *trail.Message) error {
-			for _, key := range m.Keys {
-				missing[key] = true
+			for _, stop := range s.stopsOf(l, m) {
+				missing[stop.name] = true
 			}
 			return nil
 		})
@@ -127,7 +182,7 @@ func (s *Survey) confirm(ctx context.Context, l *Link, stops []Stop) ([]Stop, er
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(stops, func(stop Stop) bool { return stop.Reason == Consumed && !missing[stop.Key] }), nil
+	return slices.DeleteFunc(stops, func(stop Stop) bool { return stop.Reason == Consumed && !missing[stop.name] }), nil
 }
 
 func reasonOf(o *reconcile.Outcome) string {
@@ -161,7 +216,7 @@ func Count(stops []Stop) (all []Reason) {
 func (s *Survey) explainSampled(ctx context.Context, judge Judge, r *Row) ([]Stop, error) {
 	stops := make([]Stop, len(r.missing))
 	for i, p := range r.missing {
-		stops[i] = stopOf(&p.Message, p.key)
+		stops[i] = s.stopOf(r.link, p)
 	}
 	stops, _, err := s.explain(ctx, judge, r, stops)
 	return stops, err
@@ -200,26 +255,34 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 	if err != nil {
 		return nil, trail.Coverage{}, err
 	}
+	if !s.Whole { // the sample has counted them only in its periods
+		if r.Unindexed, err = CountUnindexed(ctx, s.source, l.From, &q.FollowUp, Period{q.FromMicros, s.q.NowMicros}); err != nil {
+			return nil, trail.Coverage{}, err
+		}
+	}
 	var followUps uint64
 	for topic, count := range stored {
 		if slices.ContainsFunc(q.In, func(step trail.FlowStep) bool { return step.Topic == topic }) {
 			followUps += count
 		}
 	}
+	if slices.ContainsFunc(l.NextFields, businessid.InList) {
+		followUps *= valuesPerBatch
+	}
 	q.Parts += followUps / keysPerPart
 	var stops []Stop
 	for ; q.Part < q.Parts; q.Part++ {
 		progress(int64(q.Part), int64(q.Parts)+1)
-		first, messages := map[string]int{}, map[string]int{}
+		first, messages := map[name]int{}, map[name]int{}
 		err := s.source.Unfollowed(ctx, q, func(m *trail.Message) error {
-			for _, key := range m.Keys {
-				i, known := first[key]
-				messages[key]++
+			for _, stop := range s.stopsOf(l, m) {
+				i, known := first[stop.name]
+				messages[stop.name]++
 				switch {
 				case !known:
-					first[key], stops = len(stops), append(stops, stopOf(m, key))
+					first[stop.name], stops = len(stops), append(stops, stop)
 				case m.AppendedMicros < stops[i].StoredMicros:
-					stops[i] = stopOf(m, key)
+					stops[i] = stop
 				}
 			}
 			if len(stops) > MaxStopped {
@@ -233,7 +296,7 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 		// The store cannot leave out a constant key, or those of another kind that match the prefix.
 		all := len(stops)
 		stops = slices.DeleteFunc(stops, func(stop Stop) bool {
-			return messages[stop.Key] >= maxRepeats || !l.ByTrace && s.familyOf(stop.Key) != l.family()
+			return messages[stop.name] >= maxRepeats || !l.ByTrace && stop.Field == "" && s.familyOf(stop.Key).prefix != l.KeyPrefix
 		})
 		l.Mixed = l.Mixed || len(stops) < all
 	}
@@ -247,9 +310,9 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 // Sides returns sampled messages for a comparison: those whose keys are missing, and those that have arrived in the same period.
 // Only the missing keys that are among stops are included.
 func (s *Survey) Sides(ctx context.Context, r *Row, stops []Stop) (stopped, others []compare.Consumed, err error) {
-	listed, consumers := map[string]bool{}, map[string]string{}
+	listed, consumers := map[name]bool{}, map[string]string{}
 	for _, stop := range stops {
-		listed[stop.Key], consumers[stop.ID] = true, stop.Consumer
+		listed[stop.name], consumers[stop.ID] = true, stop.Consumer
 	}
 	var sides [2][]*seen
 	first, last := int64(0), int64(0)

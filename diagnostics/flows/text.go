@@ -55,6 +55,8 @@ func (r *Row) Localize(l catalog.Locale) {
 	shared, by := "by-keys", "group."+r.GroupEvidence
 	if r.ByTrace {
 		shared = "by-trace"
+	} else if r.IDField != "" {
+		shared = "by-id"
 	}
 	if r.Group == "" && len(r.Candidates) > 0 {
 		by = "group.several"
@@ -62,7 +64,7 @@ func (r *Row) Localize(l catalog.Locale) {
 		by = "group.none"
 	}
 	r.EvidenceText = Section.Text(l, "evidence", catalog.Values("shared", shared, "by", by, "from", r.From.String(), "step", r.Step.String(),
-		"group", r.Group, "producer", r.Producer, "candidates", strings.Join(r.Candidates, ", ")))
+		"field", r.IDField, "nextField", r.NextIDField, "group", r.Group, "producer", r.Producer, "candidates", strings.Join(r.Candidates, ", ")))
 }
 
 // Localize implements catalog.Localizer.
@@ -81,9 +83,11 @@ func (f *Funnel) Localize(l catalog.Locale) {
 	case len(r.Reasons) == 1 && r.Reasons[0].Reason == Unknown:
 		code = "complete-partly"
 	case r.Missing > 0:
+	case slices.ContainsFunc(f.Rows, func(r Row) bool { return r.Unknown > 0 && r.Unindexed.Later > 0 }):
+		code = "complete-partly"
 	case slices.ContainsFunc(f.Rows, func(r Row) bool { return !r.Exact }):
 		code = "complete-sampled"
-	case slices.ContainsFunc(f.Rows, func(r Row) bool { return r.Unknown > 0 }):
+	case slices.ContainsFunc(f.Rows, func(r Row) bool { return r.Unknown > 0 || r.Unindexed.Earlier > 0 }):
 		code = "complete-partly"
 	default:
 		code = "complete"

@@ -46,7 +46,13 @@ func (w *Watcher) Findings() (all []findings.Finding) {
 // Watch brings the broken links up to a time. A link stays broken until its keys have arrived, or are older than WatchedTime.
 func (w *Watcher) Watch(ctx context.Context, source Source, judge Judge, now time.Time) error {
 	w.Stale = true
-	s, err := Read(ctx, source, Query{FromMicros: now.Add(-WatchedTime).UnixMicro(), ToMicros: now.UnixMicro(), NowMicros: now.UnixMicro()})
+	q := Query{FromMicros: now.Add(-WatchedTime).UnixMicro(), ToMicros: now.UnixMicro(), NowMicros: now.UnixMicro()}
+	for _, b := range w.Broken {
+		if b.Link.byID() {
+			q.Known = append(q.Known, b.Link)
+		}
+	}
+	s, err := Read(ctx, source, q)
 	if err != nil {
 		return err
 	}
@@ -92,9 +98,9 @@ func (s *Survey) examine(ctx context.Context, judge Judge, b *Breakage) (bool, e
 	}
 	// A key that the group has yet to handle is late, which other findings report.
 	stops = slices.DeleteFunc(stops, func(stop Stop) bool { return stop.Reason != Consumed && stop.Reason != Dead })
-	lost := map[string]bool{}
+	lost := map[name]bool{}
 	for _, stop := range stops {
-		lost[stop.Key] = true
+		lost[stop.name] = true
 	}
 	passages = slices.DeleteFunc(passages, func(p passage) bool { return p.state == missing && !lost[p.key] })
 	if !isKnown {
@@ -109,6 +115,7 @@ func (s *Survey) examine(ctx context.Context, judge Judge, b *Breakage) (bool, e
 		return false, nil
 	}
 	b.From, b.To, b.Group, b.Exact = b.Link.From, b.Link.To, b.Link.Group, r.Exact
+	b.Fields, b.NextFields = b.Link.Fields, b.Link.NextFields
 	b.CountedMicros, b.LastMicros = max(b.SinceMicros, s.q.FromMicros), stops[len(stops)-1].StoredMicros
 	b.Lost, b.Dead, b.Keys = len(stops), 0, 0
 	for _, stop := range stops {

@@ -75,6 +75,9 @@ const byReportsMark = "by-reports:"
 // byFlowMark does the same for a selection by a flow. It differs because release c14d14d6 removes the other mark.
 const byFlowMark = "by-flow:"
 
+// byFlowIDsMark does the same for a flow that is followed by business IDs, in which release e2119eae would follow the keys.
+const byFlowIDsMark = "by-flow-ids:"
+
 // storedJob is a Job without its methods.
 type storedJob Job
 
@@ -82,6 +85,9 @@ type storedJob Job
 func (j Job) MarshalJSON() ([]byte, error) {
 	if sel := &j.Request.Selection; sel.Error != "" || sel.State == trail.StateSwallowed {
 		sel.ID = byReportsMark + sel.ID
+	}
+	if sel := &j.Request.Selection; sel.FollowsIDs() {
+		sel.ID = byFlowIDsMark + sel.ID
 	}
 	if sel := &j.Request.Selection; len(sel.Next) > 0 {
 		sel.ID = byFlowMark + sel.ID
@@ -94,6 +100,9 @@ func (j *Job) UnmarshalJSON(b []byte) error {
 	err := json.Unmarshal(b, (*storedJob)(j))
 	if sel := &j.Request.Selection; len(sel.Next) > 0 { // an earlier release that saves the job drops its steps
 		sel.ID = strings.TrimPrefix(sel.ID, byFlowMark)
+	}
+	if sel := &j.Request.Selection; sel.FollowsIDs() {
+		sel.ID = strings.TrimPrefix(sel.ID, byFlowIDsMark)
 	}
 	j.Request.Selection.ID = strings.TrimPrefix(j.Request.Selection.ID, byReportsMark)
 	return err

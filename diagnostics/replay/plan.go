@@ -115,6 +115,7 @@ func normalize(r *Request, now time.Time) error {
 	if slices.ContainsFunc(sel.Next, func(step string) bool { return trail.ParseFlowStep(step).Topic == "" }) {
 		return invalid("a next step has no topic")
 	}
+	sel.IDField, sel.NextIDField = strings.Join(trail.ParseFields(sel.IDField), ","), strings.Join(trail.ParseFields(sel.NextIDField), ",")
 	switch {
 	case sel.By != "":
 	case len(sel.IDs) > 0:
@@ -149,6 +150,8 @@ func normalize(r *Request, now time.Time) error {
 		return invalid("selecting unfollowed messages needs their topic")
 	case by != SelectUnfollowed && (sel.KeyPrefix != "" || sel.ByTrace):
 		return invalid("a key prefix or a trace applies only when selecting unfollowed messages")
+	case sel.FollowsIDs() && (by != SelectUnfollowed || sel.ByTrace || len(sel.IDField)+len(sel.NextIDField) > maxReasonBytes):
+		return invalid("ID fields apply only when selecting unfollowed messages without a trace, and may have up to %d bytes", maxReasonBytes)
 	case !slices.Contains(states, sel.State):
 		return invalid("messages in the state %.100q cannot be replayed: the state must be fired, retried, dead or acked-with-error", sel.State)
 	case len(sel.Trace) > trail.MaxTraceIDBytes:
@@ -278,7 +281,8 @@ func (p *Plan) warn(g *inspect.Group) {
 			p.Warnings = append(p.Warnings, code)
 		}
 	}
-	add(WarnIncomplete, p.Incomplete)
+	add(WarnIncomplete, p.Incomplete && !j.Request.Selection.FollowsIDs())
+	add(WarnUnindexedStep, p.Incomplete && j.Request.Selection.FollowsIDs()) // such a selection rejects other gaps
 	add(WarnStillOnline, slices.ContainsFunc(g.ClientIDs(), func(id string) bool {
 		return slices.Contains(j.Request.Selection.Consumers, id)
 	}))

@@ -93,11 +93,16 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 			chunks[0] = append(chunks[0], parse.Spellings(id)...)
 		}
 	case SelectUnfollowed:
-		q.Unfollowed = &trail.FollowUp{KeyPrefix: sel.KeyPrefix, ByTrace: sel.ByTrace}
-		for _, step := range sel.Next {
-			q.Unfollowed.In = append(q.Unfollowed.In, trail.ParseFlowStep(step))
-		}
 		q.StoredToMicros, q.Query.ToMicros = sel.ToMicros, time.Now().UnixMicro()
+		if !sel.FollowsIDs() {
+			q.Unfollowed = new(sel.followUp())
+			break
+		}
+		ids, complete, err := s.unfollowedByID(ctx, sel)
+		if err != nil {
+			return out, err
+		}
+		chunks, out.Incomplete = slices.Collect(slices.Chunk(ids, idsPerQuery)), !complete
 	case SelectEffect:
 		ids, complete, err := s.affected(ctx, j)
 		if err != nil {
@@ -109,15 +114,8 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 	for _, q.IDs = range chunks {
 		for after := (*trail.Message)(nil); ; {
 			page, err := s.Trail.Select(ctx, &q, after)
-			if errors.Is(err, trail.ErrNeverFollowed) {
-				return out, invalid("no key of %s has reached %s since an hour before the time range, so every message would be replayed: "+
-					"check the names, or start the range at a time when the step worked", sel.Topic, some(sel.Next))
-			}
-			if errors.Is(err, trail.ErrTooLarge) {
-				return out, invalid("the selection is too large: %v", err)
-			}
 			if err != nil {
-				return out, err
+				return out, selectionError(sel, err)
 			}
 			if out.Messages = append(out.Messages, page...); len(out.Messages) > MaxMessages {
 				return out, errTooMany

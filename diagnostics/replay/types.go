@@ -32,6 +32,11 @@ type Selection struct {
 	Next      []string `json:"next,omitempty"`
 	KeyPrefix string   `json:"keyPrefix,omitempty"` // with unfollowed, only the keys that start with this text are expected
 	ByTrace   bool     `json:"byTrace,omitempty"`   // with unfollowed, whether the trace ID is expected instead of the keys
+	// With unfollowed, the business ID that is expected instead of the keys, such as orderSn. Several are separated by commas, and
+	// (key) stands for the keys of a message that has none of them.
+	IDField string `json:"idField,omitempty"`
+	// With unfollowed, the business ID in which it must appear in the next step. With idField, the default is any field.
+	NextIDField string `json:"nextIdField,omitempty"`
 
 	ID  string `json:"id,omitempty"`  // only the message with this ID or offset message ID
 	Key string `json:"key,omitempty"` // only messages with this key or, if none has it, with this business ID
@@ -89,6 +94,7 @@ const (
 	WarnPaused         = "paused"         // the group, or a part of it, is paused
 	WarnStillOnline    = "still-online"   // one of the selected consumers is online
 	WarnStillStopping  = "still-stopping" // keys of the flow have stopped until just now
+	WarnUnindexedStep  = "unindexed-step" // messages of the flow are left out, because their business IDs or those of the next step are not indexed
 	WarnUnacknowledged = "unacknowledged" // selected consumers hold messages that they have not acknowledged yet
 	WarnFiltersDiffer  = "filters-differ" // the group had several subscriptions to one topic
 	WarnIncomplete     = "incomplete"     // the trail has gaps, so the selection may miss messages

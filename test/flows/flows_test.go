@@ -4,6 +4,7 @@ package flows
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/url"
 	"os/exec"
@@ -24,6 +25,15 @@ import (
 func TestMain(m *testing.M) { testenv.Main(m) }
 
 func TestFlowsOfTenApplications(t *testing.T) {
+	for name, keyless := range map[string]bool{"keys": false, "keyless": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			testApplications(t, keyless)
+		})
+	}
+}
+
+func testApplications(t *testing.T, keyless bool) {
 	n := harness.StartCluster(t, harness.ClusterOptions{Alone: true, Trail: "embedded"}).Nodes[0]
 	program, path := harness.GoClient(t, "flowapps"), filepath.Join(t.TempDir(), "ledger.jsonl")
 	topics, err := exec.Command(program, "-topics").Output()
@@ -33,7 +43,7 @@ func TestFlowsOfTenApplications(t *testing.T) {
 	for topic := range strings.FieldsSeq(string(topics)) {
 		n.Contrail("topic", "create", topic, "--queues", "4")
 	}
-	apps := harness.StartClient(t, program, "-name-server", n.NameServer, "-ledger", path)
+	apps := harness.StartClient(t, program, "-name-server", n.NameServer, "-ledger", path, fmt.Sprint("-keyless=", keyless))
 	reported := map[string]bool{} // the topics of every finding about a step
 	watch := func() {
 		var all api.Findings
@@ -106,8 +116,12 @@ func checkArrow(t *testing.T, l *ledger, r *flows.Row) {
 
 // compareStopped compares the exported keys with the ledger. For a step that is followed by trace, it compares their messages.
 func compareStopped(t *testing.T, n *harness.Node, l *ledger, r *flows.Row) error {
-	want := l.keysOf(r.KeyPrefix, r.From)
-	arrived := l.keysOf(r.KeyPrefix, append([]trail.FlowStep{r.Step}, r.Alternatives...)...)
+	prefix := r.KeyPrefix
+	if kind, _, _ := strings.Cut(r.IDField, "Id"); kind != "" && kind != "biz" { // the applications name a field after its keys' prefix
+		prefix = kind
+	}
+	want := l.keysOf(prefix, r.From)
+	arrived := l.keysOf(prefix, append([]trail.FlowStep{r.Step}, r.Alternatives...)...)
 	if r.ByTrace {
 		want, arrived = map[string]bool{}, map[string]bool{}
 		for id, all := range l.sent {

@@ -76,7 +76,7 @@ func (l *ledger) keysOf(prefix string, steps ...trail.FlowStep) map[string]bool 
 	keys := map[string]bool{}
 	for _, all := range l.sent {
 		for _, key := range all[0].Keys {
-			if strings.HasPrefix(key, prefix) && slices.ContainsFunc(steps, all[0].in) {
+			if strings.HasPrefix(strings.ToLower(key), strings.ToLower(prefix)) && slices.ContainsFunc(steps, all[0].in) {
 				keys[key] = true
 			}
 		}

@@ -88,7 +88,10 @@ func (s *Reader) Unconsumed(ctx context.Context, q trail.DeadlineQuery, group st
 
 // Unmatched implements trail.Deadlines.
 func (s *Reader) Unmatched(ctx context.Context, q trail.DeadlineQuery, otherTopic string) (trail.Misses, error) {
-	f := trail.FollowUp{In: []trail.FlowStep{{Topic: otherTopic, Tag: q.OtherTag}}, KeyPrefix: q.KeyPrefix}
+	f := trail.FollowUp{In: []trail.FlowStep{{Topic: otherTopic, Tag: q.OtherTag}}, KeyPrefix: q.KeyPrefix, Fields: q.Fields, NextFields: q.OtherFields}
+	if f.ByID() {
+		return s.unmatchedIDs(ctx, q, &f)
+	}
 	return s.misses(ctx, q, q.FromMicros-2*q.WithinMicros, unmatchedSQL, []string{"$keys", expectedKeys(&f), "$followUps", inSteps(f.In...).SQL})
 }
 

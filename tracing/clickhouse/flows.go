@@ -30,12 +30,17 @@ func sentTo(topics ...string) expr.Bool {
 	return expr.Or(col.Topic.In(topics...), expr.And(inHoldingTopic, col.RealTopic.In(topics...)))
 }
 
-// SampleKeys implements trail.Flows.
-func (s *Reader) SampleKeys(ctx context.Context, from, to int64, oneIn map[string]uint64, visit func(*trail.Message) error) error {
+func topicsByRate(oneIn map[string]uint64) map[uint64][]string {
 	topics := map[uint64][]string{}
 	for _, topic := range slices.Sorted(maps.Keys(oneIn)) {
 		topics[oneIn[topic]] = append(topics[oneIn[topic]], topic)
 	}
+	return topics
+}
+
+// SampleKeys implements trail.Flows.
+func (s *Reader) SampleKeys(ctx context.Context, from, to int64, oneIn map[string]uint64, visit func(*trail.Message) error) error {
+	topics := topicsByRate(oneIn)
 	var sampled []expr.Bool
 	for _, n := range slices.Sorted(maps.Keys(topics)) {
 		isSampled := func(key string) bool { return trail.KeyHash(key)%n == 0 }
@@ -83,15 +88,20 @@ func inSteps(steps ...trail.FlowStep) expr.Bool {
 	return expr.Or(among...)
 }
 
-// followUpTest returns the SQL for a message's expected keys k that pass a test, and for the condition that a key has a
-// follow-up. A follow-up counts once it has been sent, even if it has not been delivered.
-func followUpTest(f *trail.FollowUp, from int64, test string) (keys, isFollowed string) {
-	keys = fmt.Sprintf("arrayFilter(k -> %s, %s)", test, expectedKeys(f))
+// followUpRows returns the scan for the messages that can follow up those stored since a time.
+func followUpRows(f *trail.FollowUp, from int64) scan {
 	var sent []expr.Bool
 	for _, step := range f.In {
 		sent = append(sent, expr.And(sentTo(step.Topic), col.Tag.IsIfSet(step.Tag)))
 	}
-	followUps := messageRows.since(from-trail.FollowUpLead.Microseconds(), expr.Or(sent...))
+	return messageRows.since(from-trail.FollowUpLead.Microseconds(), expr.Or(sent...))
+}
+
+// followUpTest returns the SQL for a message's expected keys k that pass a test, and for the condition that a key has a
+// follow-up. A follow-up counts once it has been sent, even if it has not been delivered.
+func followUpTest(f *trail.FollowUp, from int64, test string) (keys, isFollowed string) {
+	keys = fmt.Sprintf("arrayFilter(k -> %s, %s)", test, expectedKeys(f))
+	followUps := followUpRows(f, from)
 	return keys, fmt.Sprintf("cityHash64(k) GLOBAL IN (SELECT cityHash64(arrayJoin(%s)) FROM %s WHERE %s)", keys, messagesTable, followUps.condition().SQL)
 }
 
@@ -114,6 +124,9 @@ func (s *Reader) withoutFollowUp(ctx context.Context, sel *trail.Selection) (str
 
 // Unfollowed implements trail.Flows.
 func (s *Reader) Unfollowed(ctx context.Context, q trail.UnfollowedQuery, visit func(*trail.Message) error) error {
+	if q.ByID() {
+		return s.unfollowedIDs(ctx, &q, visit)
+	}
 	test := fmt.Sprintf("cityHash64(k) %% %d = %d", max(q.Parts, 1), q.Part)
 	if len(q.Keys) > 0 {
 		hashes := make([]int64, len(q.Keys))

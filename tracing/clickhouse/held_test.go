@@ -232,6 +232,27 @@ func everydayQuestions(ctx context.Context, s *Reader, from, to int64) map[strin
 			_, share, err := s.HottestKey(ctx, trail.QueueRef{Broker: "broker-a", Topic: "orders"}, from, to)
 			return share, err
 		},
+		"sample of IDs": func() (any, error) {
+			q := trail.IDSample{FromMicros: from, ToMicros: to, OneIn: map[string]uint64{"orders": 16}, Keys: []string{"hot"}}
+			return anyOrder(visited(func(visit func(*trail.Message) error) error { return s.SampleIDs(ctx, q, visit) }))
+		},
+		"all keys": func() (any, error) {
+			counts := map[string]int{}
+			err := s.ScanKeys(ctx, from, to, []string{"orders"}, func(m *trail.Message) {
+				for _, key := range m.Keys {
+					counts[m.Tag+" "+key]++
+				}
+			})
+			return counts, err
+		},
+		"shapes of IDs": func() (any, error) {
+			sums := map[string][2]int64{}
+			err := s.StepShapes(ctx, from, to, []string{"orders"}, func(x *trail.StepShape) {
+				kind := fmt.Sprint(x.Topic, x.Tag, x.Keys, x.IDs)
+				sums[kind] = [2]int64{sums[kind][0] + int64(x.Count), max(sums[kind][1], x.AppendedMicros)}
+			})
+			return sums, err
+		},
 		"taken": func() (any, error) {
 			return result(s.TakenMeanwhile(ctx, trail.TakenQuery{Topic: "orders", Broker: "broker-a", Group: "billing", FromMicros: from, ToMicros: to}))
 		},

@@ -31,16 +31,19 @@ type DeadlineQuery struct {
 	Topic                              string
 	Tags                               []string // empty for all tags
 	FromMicros, ToMicros, WithinMicros int64
-	OtherTag, KeyPrefix                string // for Unmatched, as in a FollowUp
-	Examples                           int    // the most examples to return
+	OtherTag, KeyPrefix                string   // for Unmatched, as in a FollowUp
+	Fields, OtherFields                []string // for Unmatched, as Fields and NextFields in a FollowUp
+	Examples                           int      // the most examples to return
 }
 
 // Misses is the result of a DeadlineQuery. Copies with the same message ID count once.
 type Misses struct {
 	Minutes   []MissCount // in order, without the minutes that have no message
 	Unchecked uint64      // messages that are not counted because the check does not apply to them
-	Examples  []Message   // some of the latest messages that missed their deadline
-	Coverage  Coverage    // of the whole time range on which the counts depend
+	// Uncertain counts the messages that are left out because their follow-up may be a message whose business IDs are not indexed.
+	Uncertain uint64
+	Examples  []Message // some of the latest messages that missed their deadline
+	Coverage  Coverage  // of the whole time range on which the counts depend
 }
 
 // A MissCount counts the messages whose deadline is in one minute.

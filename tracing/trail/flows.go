@@ -28,6 +28,9 @@ type FollowUp struct {
 	In        []FlowStep // a key has been followed up if any of these has it
 	KeyPrefix string     // only the keys that start with it are expected
 	ByTrace   bool       // the trace ID is expected instead of the keys
+	// Fields and NextFields name the business IDs that are followed in the earlier and the later steps, and may include KeyField.
+	// If both are empty, only keys are followed. Otherwise an empty Fields means the keys, and an empty NextFields means any field.
+	Fields, NextFields []string
 }
 
 // FollowUpLead is how long before a range a follow-up is still found. A message that is sent twice can come after its follow-up.
@@ -48,6 +51,11 @@ type UnfollowedQuery struct {
 	// Only the keys whose hash leaves the remainder Part when divided by Parts are checked. That limits the store's memory.
 	Part, Parts uint64
 	Keys        []string // if not empty, only these are checked
+	// The remaining fields apply only if FollowUp.ByID.
+	Hashes map[int64]bool // if not nil, only these values are checked
+	// Wholly selects only the messages of which no value has a follow-up. The query then fails with ErrNeverFollowed if no message has
+	// had one since FollowUpLead before the range.
+	Wholly bool
 }
 
 // Flows follows keys from one topic to another. The messages have only the fields that flows and comparisons need.
@@ -59,6 +67,12 @@ type Flows interface {
 	SampleKeys(ctx context.Context, fromMicros, toMicros int64, oneIn map[string]uint64, visit func(*Message) error) error
 	// Handlings returns the deliveries and settlements of some messages.
 	Handlings(ctx context.Context, messages []Message) (Sample, error)
-	// Unfollowed visits the selected messages, each with only the keys that have no follow-up.
+	// Unfollowed visits the selected messages, each with only the keys and business IDs that have no follow-up.
 	Unfollowed(ctx context.Context, q UnfollowedQuery, visit func(*Message) error) error
+	// SampleIDs is like SampleKeys for business IDs.
+	SampleIDs(ctx context.Context, q IDSample, visit func(*Message) error) error
+	// ScanKeys visits all keys of some topics. Each visited message stands for one topic, tag and minute, and has only those and the keys.
+	ScanKeys(ctx context.Context, fromMicros, toMicros int64, topics []string, visit func(*Message)) error
+	// StepShapes visits the shapes of some topics' messages, including scheduled and half messages. A shape may be visited more than once.
+	StepShapes(ctx context.Context, fromMicros, toMicros int64, topics []string, visit func(*StepShape)) error
 }

@@ -47,6 +47,8 @@ type StoppedKeys struct {
 	Reasons    []flows.Reason `json:"reasons"`    // the exact number of keys for each reason, the most frequent first
 	Keys       []flows.Stop   `json:"keys"`       // the oldest keys with the requested reason
 	Matching   int            `json:"matching"`   // number of keys with that reason, including those that are not listed
+	// which business IDs cannot be shown, and which messages could not be followed
+	Notes []FlowNote `json:"notes"`
 	// the attributes that distinguish the stopped keys' messages from the others, the most significant first
 	Differences []FlowDifference `json:"differences"`
 	// the selection with which to replay the consumed messages to the row's group; null if there are none

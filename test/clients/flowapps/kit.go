@@ -30,6 +30,7 @@ var (
 	nameServer = flag.String("name-server", "127.0.0.1:9876", "address of the name server")
 	runFor     = flag.Duration("for", 4*time.Minute, "how long to start new work")
 	ledgerPath = flag.String("ledger", "ledger.jsonl", "file to write the ledger to")
+	keyless    = flag.Bool("keyless", false, "put the keys into the body instead")
 	listTopics = flag.Bool("topics", false, "print the topics that must exist, and exit")
 
 	started = make(chan struct{}) // This channel is closed after startAt is set.
@@ -166,7 +167,11 @@ func (a *app) service(name string) *service {
 // send sends m, records it with its causes, and reports whether the send succeeded.
 // The recorded time is the start of the send.
 func (s *service) send(m msg, causes ...msg) bool {
-	body, _ := json.Marshal(row{"attrs": m.attrs})
+	fields := row{"attrs": m.attrs}
+	if *keyless {
+		addIDs(fields, m.keys)
+	}
+	body, _ := json.Marshal(fields)
 	out := primitive.NewMessage(s.app.qualify(m.topic), body)
 	for k, v := range m.attrs {
 		out.WithProperty(k, v)
@@ -174,7 +179,7 @@ func (s *service) send(m msg, causes ...msg) bool {
 	if m.tag != "" {
 		out.WithTag(m.tag)
 	}
-	if len(m.keys) > 0 {
+	if len(m.keys) > 0 && !*keyless {
 		out.WithKeys(m.keys)
 	}
 	if m.trace != "" {
@@ -199,6 +204,27 @@ func (s *service) send(m msg, causes ...msg) bool {
 	return true
 }
 
+// addIDs puts keys into a body. Each kind gets a field that is named after its prefix, such as orderId for order-17, or orderIds if
+// there are several. The handlers read them back from a text that is no ID.
+func addIDs(body row, keys []string) {
+	kinds := map[string][]string{}
+	for _, key := range keys {
+		kind := "biz"
+		if end := strings.IndexAny(key, "-_:"); end > 0 && !strings.ContainsAny(key[:end], "0123456789") {
+			kind = strings.ToLower(key[:end])
+		}
+		kinds[kind] = append(kinds[kind], key)
+	}
+	for kind, all := range kinds {
+		if len(all) == 1 {
+			body[kind+"Id"] = all[0]
+		} else {
+			body[kind+"Ids"] = all
+		}
+	}
+	body["about"] = strings.Join(keys, " ")
+}
+
 // A handler processes a message and reports whether to acknowledge it.
 type handler func(s *service, m msg) bool
 
@@ -219,9 +245,12 @@ func (a *app) consume(name, subscriptions string, h handler, opts ...consumer.Op
 		selector := consumer.MessageSelector{Type: consumer.TAG, Expression: tags}
 		must(c.Subscribe(a.qualify(topic), selector, func(ctx context.Context, batch ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			in := batch[0] // The default batch size is one.
-			var body struct{ Attrs map[string]string }
+			var body struct {
+				Attrs map[string]string
+				About string
+			}
 			must(json.Unmarshal(in.Body, &body))
-			m := msg{id: in.MsgId, topic: topic, tag: in.GetTags(), keys: strings.Fields(in.GetKeys()), attrs: body.Attrs}
+			m := msg{id: in.MsgId, topic: topic, tag: in.GetTags(), keys: strings.Fields(in.GetKeys() + body.About), attrs: body.Attrs}
 			if parts := strings.Split(in.GetProperty("traceparent"), "-"); len(parts) == 4 {
 				m.trace = parts[1]
 			}

@@ -47,7 +47,8 @@ func Alerting(c *call.Call, _ *call.None) (*api.Alerting, error) {
 		out.Ignored = append(out.Ignored, err.Error())
 	}
 	for _, o := range state.List(policy.KindRule) {
-		out.Rules = append(out.Rules, api.SavedRule{Rule: call.SpecOf[policy.Rule](&o), Revision: revisionOf(&o)})
+		rule, _ := policy.DecodeRule(o.Spec) // Ignored reports an invalid one
+		out.Rules = append(out.Rules, api.SavedRule{Rule: rule, Revision: revisionOf(&o)})
 	}
 	for _, o := range state.List(policy.KindReceiver) {
 		r := call.SpecOf[policy.StoredReceiver](&o)
@@ -141,7 +142,7 @@ func alertingEdits(c *call.Call, state *registry.State, b *api.ChangeAlerting) (
 		if err := mayCount(c, &r.Rule); err != nil {
 			return nil, err
 		}
-		add(policy.KindRule, r.Rule.Name, r.Rule, r.IfVersion)
+		add(policy.KindRule, r.Rule.Name, r.Rule.Stored(), r.IfVersion)
 	}
 	for _, r := range b.Receivers {
 		stored, err := sealReceiver(c, state, &r)
@@ -201,7 +202,12 @@ func mayCount(c *call.Call, r *policy.Rule) error {
 			return err
 		}
 	}
-	return cmp.Or(c.MayReadNamed(r.Topic), c.MayReadNamed(r.OtherTopic))
+	err := cmp.Or(c.MayReadNamed(r.Topic), c.MayReadNamed(r.OtherTopic))
+	if err == nil && r.FollowsIDs() { // its counts would confirm a masked value
+		const what = "a rule on business IDs"
+		err = cmp.Or(call.RequireUnmasked(c.Ctx, r.Topic, what), call.RequireUnmasked(c.Ctx, r.OtherTopic, what))
+	}
+	return err
 }
 
 // sealReceiver validates a receiver, and returns it with its URL and secret encrypted.

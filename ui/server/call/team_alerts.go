@@ -121,6 +121,8 @@ func (t *TeamScope) foreignRule(r policy.Rule) policy.Rule {
 	}
 	mask(&r.Tag, t.has(RightRead, api.KindTopic, r.Topic))
 	mask(&r.KeyPrefix, t.has(RightRead, api.KindTopic, r.Topic))
+	mask(&r.IDField, t.has(RightRead, api.KindTopic, r.Topic))
+	mask(&r.OtherIDField, t.has(RightRead, api.KindTopic, r.OtherTopic))
 	mask(&r.OtherTag, t.has(RightRead, api.KindTopic, r.OtherTopic))
 	mask(&r.Topic, t.SeesTopic(r.Topic))
 	mask(&r.OtherTopic, t.SeesTopic(r.OtherTopic))

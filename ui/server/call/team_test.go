@@ -53,7 +53,7 @@ func billingScope() *TeamScope {
 
 func TestRuleFieldsAreScoped(t *testing.T) {
 	reviewed := strings.Fields(`Name Type BuiltIn Signal Finding Event Tag Window Within OtherTopic OtherTag KeyPrefix Group Topic Team
-		Threshold Hold Severity Off Title FirstStep`)
+		Threshold Hold Severity Off Title FirstStep IDField OtherIDField`)
 	for field := range reflect.TypeFor[policy.Rule]().Fields() {
 		if !slices.Contains(reviewed, field.Name) {
 			t.Errorf("policy.Rule.%s is new: if it can name a topic or group, handle it in CheckRule and foreignRule", field.Name)

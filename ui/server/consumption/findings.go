@@ -10,6 +10,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/groups"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
+	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/alerting"
 	"github.com/contrailmq/contrail/ui/server/call"
@@ -103,7 +104,11 @@ func AddEnded(c *call.Call, out *api.Findings, from, to int64, match func(*findi
 func FindingsReport(c *call.Call) *findings.Report {
 	if c.Findings != nil {
 		if r := c.Findings(); r != nil {
-			return r.WithoutFlowsOf(func(topic string) bool { return !call.CanRead(c.Ctx, topic) || call.MaskOf(c.Ctx).HidesKeys(topic) })
+			return r.WithoutFlowsOf(func(topic string, fields []string) bool {
+				mask := call.MaskOf(c.Ctx)
+				hidesField := slices.ContainsFunc(fields, func(field string) bool { return field != trail.KeyField && mask.HidesID(topic, field, false) })
+				return !call.CanRead(c.Ctx, topic) || mask.HidesKeys(topic) || hidesField
+			})
 		}
 	}
 	return findings.NewAnalyzer().Report()

@@ -23,7 +23,9 @@ func ExportStoppedKeys(c *call.Call, in *stoppedExport, file *call.Download) err
 	table, err := in.startTable(file, "stopped-keys", stoppedColumns)
 	for i := 0; err == nil && i < len(found.Matching); i++ {
 		s := &found.Matching[i]
-		err = table.row(s, s.Key, s.Reason, s.ID, call.TimeOf(s.StoredMicros/1000), s.Consumer)
+		if err = found.ReadValue(s); err == nil {
+			err = table.row(s, s.Key, s.Reason, s.ID, call.TimeOf(s.StoredMicros/1000), s.Consumer)
+		}
 	}
 	return errors.Join(err, table.end(""))
 }

@@ -56,6 +56,9 @@ func planReplay(c *call.Call, group string, r *api.ReplayRequest) (context.Conte
 		if err := c.MayRead([]byte(topic)); err != nil || !r.Selection.NeedsKeys() {
 			return err
 		}
+		if r.Selection.FollowsIDs() { // the job compares all IDs, including the masked ones
+			return call.RequireUnmasked(ctx, topic, "a replay that follows business IDs")
+		}
 		return call.RequireKeys(ctx, topic)
 	})
 	_, isAmbiguous := errors.AsType[*idmatch.AmbiguousError](err)

@@ -25,10 +25,11 @@ func ruleOf(c *call.Call, r *flows.Row) (rule *policy.Rule, existing string) {
 	name := fmt.Sprintf("flow-%.16s-%.16s-%04x", r.From.Topic, r.Step.Topic, uint16(trail.KeyHash(r.From.String()+" "+r.Step.String())))
 	rule = &policy.Rule{Name: notInName.ReplaceAllString(strings.ToLower(name), "-"), Type: policy.TypeTrail, Event: policy.EventUnmatched,
 		Topic: r.From.Topic, Tag: r.From.Tag, OtherTopic: r.Step.Topic,
-		OtherTag: r.Step.Tag, KeyPrefix: r.KeyPrefix, Within: fmt.Sprintf("%.0fm", within.Minutes()), Window: "15m", Threshold: "1%"}
+		OtherTag: r.Step.Tag, KeyPrefix: r.KeyPrefix, IDField: r.IDField, OtherIDField: r.NextIDField,
+		Within: fmt.Sprintf("%.0fm", within.Minutes()), Window: "15m", Threshold: "1%"}
 	for _, other := range policy.Load(c.Registry.Current()).Rules {
 		if other.Event == rule.Event && other.Topic == rule.Topic && other.Tag == rule.Tag && other.OtherTopic == rule.OtherTopic &&
-			other.OtherTag == rule.OtherTag && !other.Off && (c.Team == nil || c.Team.IsMember(other.Share)) {
+			other.OtherTag == rule.OtherTag && other.FollowsIDs() == rule.FollowsIDs() && !other.Off && (c.Team == nil || c.Team.IsMember(other.Share)) {
 			return rule, other.Name
 		}
 	}

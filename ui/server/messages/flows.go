@@ -65,6 +65,18 @@ func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
 		}
 	}
 	note(out.Obstacle != "", "obstacle."+out.Obstacle, "topic", start.Topic)
+	if out.Obstacle != "" && out.Obstacle != flows.NoMessages {
+		out.Notes = append(out.Notes, unindexedObstacle(ctx, c, out, start.Topic)...)
+	}
+	for _, f := range out.Funnels {
+		for i := range f.Rows {
+			for _, n := range unindexedNotes(&f.Rows[i]) {
+				if !slices.ContainsFunc(out.Notes, func(other api.FlowNote) bool { return other.Text == n.Text }) {
+					out.Notes = append(out.Notes, n)
+				}
+			}
+		}
+	}
 	note(sampled, "read-sampled")
 	note(!s.Whole, "read-windows", "limit", flows.MaxScanned)
 	note(s.TopicsLeftOut > 0, "read-topics", "topics", s.TopicsLeftOut)
@@ -133,6 +145,8 @@ type Stopped struct {
 	All      []flows.Stop
 	Matching []flows.Stop // those with the requested reason
 	Coverage trail.Coverage
+
+	values *call.IDReader
 }
 
 // FindStopped checks every key of a link.
@@ -181,6 +195,10 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 	out.Matching = slices.DeleteFunc(slices.Clone(out.All), func(s flows.Stop) bool {
 		return s.Reason != reason && (reason != "" || s.Reason == flows.Underway)
 	})
+	if slices.ContainsFunc(out.Matching, func(s flows.Stop) bool { return s.Field != "" }) {
+		out.values = c.NewIDReader()
+		c.AuditIDList(from.Topic, out.Row.IDField)
+	}
 	return out, nil
 }
 
@@ -200,12 +218,15 @@ func StoppedKeys(c *call.Call, in *stoppedPage) (*api.StoppedKeys, error) {
 		counts[out.Reasons[i].Reason] = out.Reasons[i].Keys
 	}
 	code, stopped := "stopped", len(found.All)-counts[flows.Underway]-counts[flows.Unknown]
-	if stopped == 0 && counts[flows.Unknown] > 0 {
+	if stopped == 0 && (counts[flows.Unknown] > 0 || r.Unindexed.Earlier > 0) {
 		code = "stopped-unknown"
 	} else if stopped == 0 {
 		code = "stopped-none"
 	}
 	out.Summary = api.NewFlowNote(code, "keys", stopped, "from", r.From.String(), "step", r.Step.String())
+	if err := showValues(&found, out); err != nil {
+		return nil, err
+	}
 	out.Replay = replayOf(r, found.All)
 	out.Rule, out.ExistingRule = ruleOf(c, r)
 	if out.Differences, err = differences(c, &found); err != nil {
@@ -221,6 +242,7 @@ func replayOf(r *flows.Row, stops []flows.Stop) *replay.Selection {
 		return nil
 	}
 	sel := &replay.Selection{By: replay.SelectUnfollowed, Topic: r.From.Topic, Tag: r.From.Tag, KeyPrefix: r.KeyPrefix, ByTrace: r.ByTrace,
+		IDField: r.IDField, NextIDField: r.NextIDField,
 		FromMicros: stops[0].StoredMicros, ToMicros: stops[len(stops)-1].StoredMicros + 1}
 	for _, step := range append([]trail.FlowStep{r.Step}, r.Alternatives...) {
 		sel.Next = append(sel.Next, step.String())

@@ -20,7 +20,8 @@ import (
 // Orders of the team alpha lead to bookings of the team omega, until the last ten.
 func TestAFlowAcrossTeams(t *testing.T) {
 	f := newTeamFixture(t)
-	f.administer("alpha", `/definitions/apply {"mode":"create","topics":[{"name":"alpha-paid","queues":1},{"name":"omega-booked","queues":1}]}`)
+	// The bodies would link the topics too, even while the keys are masked.
+	f.administer("alpha", `/definitions/apply {"mode":"create","topics":[{"name":"alpha-paid","queues":1},{"name":"omega-booked","queues":1,"idFields":"off"}]}`)
 	c, queue := f.consumers[len(f.consumers)-1], []string{"consumerGroup", "alpha-books", "topic", "alpha-paid", "queueId", "0"}
 	c.join("bookkeeper", "alpha-books", "alpha-paid")
 	var want []string

@@ -55,6 +55,8 @@ export const replays = {
   },
   warnings: {
     incomplete: 'The trail has gaps in this time range, so the selection may miss messages.',
+    'unindexed-step':
+      'Some messages may be left out, because not all business IDs of these steps are indexed. Search the message bodies to check them.',
     'still-stopping':
       'Keys were still stopping a moment ago. Make sure that the faulty consumer is gone, or it may lose the replayed messages too.',
     'still-online': 'A selected consumer is still online, and may receive the replayed messages. Stop it first.',

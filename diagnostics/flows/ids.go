@@ -1,0 +1,357 @@
+package flows
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// findIdentities takes a census of the business IDs in some periods, and of the keys that may equal them.
+func (s *Survey) findIdentities(ctx context.Context, windows []Period) (*census, error) {
+	c := &census{hasher: s.hasher, oneIn: s.oneIn, profiles: map[column]*profile{}, byValue: map[int64][]occurrence{}}
+	for _, w := range windows {
+		err := s.source.SampleIDs(ctx, trail.IDSample{FromMicros: w.FromMicros, ToMicros: w.ToMicros, OneIn: s.oneIn, Brief: true}, func(m *trail.Message) error {
+			if !m.Hidden() {
+				c.addIDs(m)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	c.countValues(false)
+	hasCandidate := false
+	for _, p := range c.profiles {
+		hasCandidate = hasCandidate || p.mayIdentify()
+		if most := s.distinctIDs[p.topic]; p.values > 0 && (most == nil || p.values > most.values) {
+			s.distinctIDs[p.topic] = p
+		}
+	}
+	if !hasCandidate && len(s.q.Known) == 0 {
+		return c, nil
+	}
+	keyed := map[string]bool{}
+	for _, m := range s.messages {
+		if len(m.Keys) > 0 {
+			keyed[m.Topic] = true
+		}
+	}
+	for i := 0; i < len(windows) && len(keyed) > 0; i++ {
+		err := s.source.ScanKeys(ctx, windows[i].FromMicros, windows[i].ToMicros, slices.Sorted(maps.Keys(keyed)), func(m *trail.Message) {
+			c.addKeys(m, s.familyOf)
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	c.countValues(true)
+	s.identities = c.identities()
+	return c, nil
+}
+
+// readIDs adds the messages that can be followed by business IDs to the sample. It adds none if keys suffice.
+func (s *Survey) readIDs(ctx context.Context, windows []Period) error {
+	if s.hasher == nil || len(s.oneIn) == 0 {
+		return nil
+	}
+	c, err := s.findIdentities(ctx, windows)
+	if err != nil {
+		return err
+	}
+	fields := s.followedFields()
+	if len(fields) == 0 {
+		return nil
+	}
+	q := trail.IDSample{OneIn: map[string]uint64{}}
+	for topic := range fields {
+		q.OneIn[topic] = s.oneIn[topic]
+	}
+	for _, p := range c.profiles {
+		// A few producers may use the ID as their key. Those keys are not part of the identity, but they do count as follow-ups.
+		if fields[p.topic] != nil && (p.isShared || slices.Contains(fields[p.topic], p.field) || c.matchesAnID(p)) {
+			q.Keys = append(q.Keys, p.keys...)
+		}
+	}
+	q.Keys = slices.Compact(slices.Sorted(slices.Values(q.Keys)))
+	sample := newIDSample(s, fields)
+	for _, w := range windows {
+		q.FromMicros, q.ToMicros = w.FromMicros, w.ToMicros
+		if err := s.source.SampleIDs(ctx, q, sample.add); err != nil {
+			return err
+		}
+		err := s.source.StepShapes(ctx, w.FromMicros, w.ToMicros, slices.Sorted(maps.Keys(fields)), s.shapes.add)
+		if err != nil {
+			return err
+		}
+	}
+	s.sortMessages()
+	return nil
+}
+
+// matchesAnID reports whether any key of a column is a business ID elsewhere.
+func (c *census) matchesAnID(p *profile) bool {
+	return slices.ContainsFunc(p.keys, func(key string) bool {
+		return slices.ContainsFunc(c.byValue[c.hasher.Hash(key)], func(o occurrence) bool { return !o.isKey() })
+	})
+}
+
+// followedFields returns, by topic, the fields of the identities and of the links that are already known.
+func (s *Survey) followedFields() map[string][]string {
+	fields := map[string][]string{}
+	for _, id := range s.identities {
+		for _, p := range id.columns {
+			fields[p.topic] = append(fields[p.topic], p.field)
+		}
+	}
+	for _, l := range s.q.Known {
+		fields[l.From.Topic] = append(fields[l.From.Topic], l.Fields...)
+		for _, step := range l.FollowUp().In {
+			fields[step.Topic] = append(fields[step.Topic], l.NextFields...)
+		}
+	}
+	maps.DeleteFunc(fields, func(topic string, own []string) bool { return len(own) == 0 || s.oneIn[topic] == 0 })
+	return fields
+}
+
+// An idSample merges the messages that are sampled by their business IDs into a survey.
+type idSample struct {
+	*Survey
+	fields  map[string][]string
+	known   map[copyOf]*seen
+	repeats map[repeat]int
+	values  int
+}
+
+type copyOf struct{ topic, tag, id string }
+
+type repeat struct {
+	step trail.FlowStep
+	hash int64
+}
+
+// maxSampledValues limits the keys and IDs of the messages in an idSample.
+const maxSampledValues = 2_000_000
+
+func newIDSample(s *Survey, fields map[string][]string) *idSample {
+	x := &idSample{Survey: s, fields: fields, known: map[copyOf]*seen{}, repeats: map[repeat]int{}}
+	for _, m := range s.messages {
+		x.known[copyOf{m.Topic, m.Tag, m.ID}] = m
+	}
+	return x
+}
+
+func (x *idSample) add(m *trail.Message) error {
+	topic, isWanted := m.Destination(), false
+	known := x.known[copyOf{m.Topic, m.Tag, m.ID}]
+	if known != nil && known.values != nil { // another copy of the message
+		known.AppendedMicros = min(known.AppendedMicros, m.AppendedMicros)
+		return nil
+	}
+	f := trail.FollowUp{NextFields: append(slices.Clip(x.fields[topic]), trail.KeyField)}
+	for _, hash := range f.Carried(nil, m, x.hasher) {
+		if r := (repeat{trail.FlowStep{Topic: m.Topic, Tag: m.Tag}, hash}); isSampled(hash, x.oneIn[topic]) && x.repeats[r] < maxRepeats {
+			x.repeats[r]++
+			isWanted = true
+		}
+	}
+	if !isWanted {
+		return nil
+	}
+	if x.values += len(m.Keys) + len(m.IDs.Hashes); x.values > maxSampledValues || len(x.messages)+len(x.undelivered) >= 6*maxSampled {
+		return errSampleFull
+	}
+	values := &carrier{m.Keys, m.IDs}
+	switch {
+	case m.Hidden():
+		x.undelivered = append(x.undelivered, &seen{Message: trail.Message{Topic: topic, Tag: m.Tag}, values: values})
+	case known != nil:
+		known.values = values
+	default:
+		added := &seen{Message: *m, values: values, onlyByID: true}
+		x.known[copyOf{m.Topic, m.Tag, m.ID}], x.messages = added, append(x.messages, added)
+	}
+	return nil
+}
+
+// A carrier has all keys and business IDs of a message. The sample of keys keeps only some keys of a batch.
+type carrier struct {
+	keys []string
+	ids  trail.IDSet
+}
+
+func (c *carrier) message() *trail.Message { return &trail.Message{Keys: c.keys, IDs: c.ids} }
+
+// idName returns the name of a value that is followed by its keyed hash. Its text must never be shown.
+func idName(f family, hash int64) name { return name{f, strconv.FormatInt(hash, 36), hash} }
+
+// identityNames returns the names that a message has in the survey's identities.
+func (s *Survey) identityNames(m *seen) (names []name) {
+	if m.values == nil {
+		return nil
+	}
+	for i, id := range s.identities {
+		fields, prefix := id.in(m.Topic)
+		if len(fields) == 0 {
+			continue
+		}
+		for _, v := range s.expected(&trail.FollowUp{Fields: fields, KeyPrefix: prefix}, m.values.message()) {
+			names = append(names, idName(family{identity: i + 1}, v.Hash))
+		}
+	}
+	return names
+}
+
+// expected is like f.Expected, and also leaves out the keys of other families that match the prefix.
+func (s *Survey) expected(f *trail.FollowUp, m *trail.Message) []trail.Value {
+	return slices.DeleteFunc(f.Expected(m, s.hasher), func(v trail.Value) bool { return v.Key != "" && s.familyOf(v.Key).prefix != f.KeyPrefix })
+}
+
+// isInIdentity reports whether a topic's keys of one family are followed as part of an identity.
+func (s *Survey) isInIdentity(topic string, f family) bool {
+	return slices.ContainsFunc(s.identities, func(id *identity) bool {
+		return id.has(func(p *profile) bool { return p.column == column{topic, trail.KeyField, f.prefix} })
+	})
+}
+
+// linkNames returns the function that gives messages their names on a link by business IDs.
+func (s *Survey) linkNames(l *Link) func(*seen) []name {
+	f := l.FollowUp()
+	return func(m *seen) (names []name) {
+		switch {
+		case m.values == nil:
+		case has(l.From, m):
+			for _, v := range s.expected(&f, m.values.message()) {
+				if l.position == 0 || slices.Index(m.values.keys, v.Key)+1 == l.position {
+					names = append(names, idName(l.family(), v.Hash))
+				}
+			}
+		case f.IsNext(&m.Message):
+			for _, hash := range f.Carried(nil, m.values.message(), s.hasher) {
+				names = append(names, idName(l.family(), hash))
+			}
+		}
+		return names
+	}
+}
+
+// setFields describes a link of an identity by its fields, unless all of its steps use keys.
+func (s *Survey) setFields(l *Link, id *identity) {
+	l.Fields, l.KeyPrefix = id.in(l.From.Topic)
+	l.NextFields = nil
+	for _, step := range l.FollowUp().In {
+		fields, _ := id.in(step.Topic)
+		l.NextFields = append(l.NextFields, fields...)
+	}
+	l.NextFields = slices.Compact(slices.Sorted(slices.Values(l.NextFields)))
+	if slices.Contains(l.Fields, trail.KeyField) {
+		l.Mixed = slices.ContainsFunc(s.messages, func(m *seen) bool {
+			return has(l.From, m) && slices.ContainsFunc(m.Keys, func(key string) bool { return family{prefix: l.KeyPrefix}.hides(s.familyOf(key)) })
+		})
+	}
+	if len(idFields(l.Fields))+len(idFields(l.NextFields)) == 0 {
+		l.Fields, l.NextFields = nil, nil
+	}
+}
+
+// identityMayBeChance reports whether a candidate of an identity needs a related consumer as evidence.
+func (s *Survey) identityMayBeChance(x *index, c *candidate) bool {
+	id := s.identities[c.identity-1]
+	if id.needsEvidence {
+		return true
+	}
+	namesAgree := id.has(func(a *profile) bool {
+		return a.topic == c.from.Topic && id.has(func(b *profile) bool { return b.topic == c.to.Topic && (&overlap{a: a, b: b}).doubt() == 0 })
+	})
+	switch {
+	case id.isSmall() && !namesAgree:
+		return !c.sharesTraces()
+	case !id.isSmall() && (namesAgree || c.strength != noHolder):
+		return false
+	}
+	// The values are unknown. If they come from a counter, they are in the order of the earlier step's messages.
+	ranks := map[string]int64{}
+	for _, m := range x.messages[c.from] {
+		for _, n := range x.names[m] {
+			if n.family == c.family && ranks[n.text] == 0 {
+				ranks[n.text] = int64(len(ranks) + 1)
+			}
+		}
+	}
+	return c.looksCounted(1, func(key string) (int64, bool) { return ranks[key], true })
+}
+
+// shapes counts the messages of some topics by their ID fields.
+type shapes map[string]*trail.StepShape
+
+func (all shapes) add(shape *trail.StepShape) {
+	key := strings.Join(slices.Concat([]string{shape.Topic, shape.Destination(), shape.Tag, string(shape.IDs.State)}, shape.Keys, shape.IDs.Fields), "\x00")
+	if known := all[key]; known != nil {
+		known.Count, known.AppendedMicros = known.Count+shape.Count, max(known.AppendedMicros, shape.AppendedMicros)
+	} else {
+		all[key] = new(*shape)
+	}
+}
+
+// Unindexed counts the messages of a link whose business IDs may be missing from the trail.
+type Unindexed struct {
+	Earlier uint64 `json:"earlier"` // in the step that it follows; their IDs are not counted
+	Later   uint64 `json:"later"`   // in the step itself, or an alternative
+	// when the last of those later messages was stored, in Unix microseconds; an older ID that has not arrived is unknown
+	UntilMicros int64 `json:"untilMicros"`
+}
+
+func (all shapes) unindexed(from trail.FlowStep, f *trail.FollowUp) (u Unindexed) {
+	for _, shape := range all {
+		m := &shape.Message
+		switch {
+		case !f.ByID():
+		case from.Has(m) && !m.Hidden() && f.MayExpectMore(m):
+			u.Earlier += shape.Count
+		case f.IsNext(m) && f.MayCarryMore(m):
+			u.Later, u.UntilMicros = u.Later+shape.Count, max(u.UntilMicros, m.AppendedMicros)
+		}
+	}
+	return u
+}
+
+// CountUnindexed checks every message of a link in a time range.
+func CountUnindexed(ctx context.Context, source trail.Flows, from trail.FlowStep, f *trail.FollowUp, p Period) (Unindexed, error) {
+	if !f.ByID() {
+		return Unindexed{}, nil
+	}
+	all, topics := shapes{}, []string{from.Topic}
+	for _, step := range f.In {
+		topics = append(topics, step.Topic)
+	}
+	err := source.StepShapes(ctx, p.FromMicros, p.ToMicros, topics, all.add)
+	return all.unindexed(from, f), err
+}
+
+// byIDMark precedes the key prefix of a link by business IDs in JSON. No key has a space, so a release that does not know the fields
+// follows nothing on such a link.
+const byIDMark = "by id:"
+
+type plainLink Link
+
+// MarshalJSON implements json.Marshaler.
+func (l Link) MarshalJSON() ([]byte, error) {
+	if l.byID() {
+		l.KeyPrefix = byIDMark + l.KeyPrefix
+	}
+	return json.Marshal(plainLink(l))
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (l *Link) UnmarshalJSON(b []byte) error {
+	err := json.Unmarshal(b, (*plainLink)(l))
+	if l.byID() {
+		l.KeyPrefix = strings.TrimPrefix(l.KeyPrefix, byIDMark)
+	}
+	return err
+}

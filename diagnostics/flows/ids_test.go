@@ -1,0 +1,222 @@
+package flows
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+var testHasher, _ = trail.NewIDHasher([]byte("0123456789abcdef"))
+
+// index turns the keys that are written as field=value into business IDs. The key "?" stands for a message that was not scanned.
+func (w *world) index(m *trail.Message) {
+	words := m.Keys
+	m.Keys, m.IDs = nil, trail.IDSet{State: businessid.Complete}
+	for _, word := range words {
+		field, value, isID := strings.Cut(word, "=")
+		switch {
+		case word == "?":
+			m.IDs.State = businessid.Unscanned
+			continue
+		case isID:
+		case !w.keyless:
+			m.Keys = append(m.Keys, word)
+			continue
+		case strings.HasPrefix(word, "customer-"):
+			field, value = "customerId", word
+		default:
+			field, value = "orderSn", strings.TrimPrefix(word, "key-")
+		}
+		if !slices.Contains(words, value) || w.keyless {
+			m.IDs.Fields, m.IDs.Hashes = append(m.IDs.Fields, field), append(m.IDs.Hashes, testHasher.Hash(value))
+		}
+	}
+}
+
+func (w *world) between(from, to int64, topics []string, visit func(*trail.Message) error) error {
+	for _, m := range w.messages {
+		if from <= m.AppendedMicros && m.AppendedMicros < to && slices.Contains(topics, m.Topic) {
+			if err := visit(&m); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (w *world) SampleIDs(_ context.Context, q trail.IDSample, visit func(*trail.Message) error) error {
+	var topics []string
+	for topic := range q.OneIn {
+		topics = append(topics, topic)
+	}
+	return w.between(q.FromMicros, q.ToMicros, topics, func(m *trail.Message) error {
+		byKey := slices.ContainsFunc(m.Keys, func(key string) bool { _, ok := slices.BinarySearch(q.Keys, key); return ok })
+		if byKey || slices.ContainsFunc(m.IDs.Hashes, func(h int64) bool { return isSampled(h, q.OneIn[m.Topic]) }) {
+			return visit(m)
+		}
+		return nil
+	})
+}
+
+func (w *world) ScanKeys(_ context.Context, from, to int64, topics []string, visit func(*trail.Message)) error {
+	return w.between(from, to, topics, func(m *trail.Message) error { visit(m); return nil })
+}
+
+func (w *world) StepShapes(_ context.Context, from, to int64, topics []string, visit func(*trail.StepShape)) error {
+	return w.between(from, to, topics, func(m *trail.Message) error {
+		if len(m.Keys) > 0 {
+			m.Keys = []string{trail.KeyField}
+		}
+		visit(&trail.StepShape{Message: *m, Count: 1})
+		return nil
+	})
+}
+
+func (w *world) unfollowedIDs(q *trail.UnfollowedQuery, visit func(*trail.Message) error) error {
+	followed := map[int64]bool{}
+	for _, m := range w.messages {
+		for _, hash := range q.Carried(nil, &m, testHasher) {
+			followed[hash] = followed[hash] || q.IsNext(&m)
+		}
+	}
+	return w.between(q.FromMicros, q.ToMicros, []string{q.Step.Topic}, func(m *trail.Message) error {
+		if slices.ContainsFunc(q.Expected(m, testHasher), func(v trail.Value) bool { return !followed[v.Hash] }) {
+			return visit(m)
+		}
+		return nil
+	})
+}
+
+func (w *world) uuid() string {
+	return fmt.Sprintf("%08x-%04x-4%03x", w.Uint32(), w.IntN(1<<16), w.IntN(1<<12))
+}
+
+// Every application here is healthy, so no key may be missing.
+func TestIdentities(t *testing.T) {
+	const related = "g@sender of b"
+	var batch []string
+	for _, c := range []struct {
+		name  string
+		build func(w *world, i int, at, later int64, id string)
+		want  string
+	}{
+		{"different names", func(w *world, _ int, at, later int64, id string) {
+			w.send("a", at, "orderSn="+id, "g")
+			w.send("b", later, "data.order_no="+id)
+		}, "a[orderSn]>b[data.order_no]"},
+		{"a key between two fields", func(w *world, _ int, at, later int64, id string) {
+			w.send("a", at, "orderSn="+id, "g")
+			w.send("b", later, id+" orderSn="+id, "h")
+			w.send("c", later+w.about(20*ms), "(body)="+id)
+		}, "a[orderSn]>b[(key)] b[(key)]>c[(body)]"},
+		{"a keyless step after two with keys", func(w *world, _ int, at, later int64, id string) {
+			w.send("a", at, id, "g")
+			w.send("b", later, id, "h")
+			w.send("c", later+w.about(20*ms), "orderSn="+id)
+		}, "a[]>b[] b[(key)]>c[orderSn]"},
+		{"random keys", func(w *world, _ int, at, later int64, id string) {
+			w.send("a", at, w.uuid()+" orderSn="+id, "g")
+			w.send("b", later, w.uuid()+" orderSn="+id)
+		}, "a[orderSn]>b[orderSn]"},
+		{"only some producers set the key", func(w *world, _ int, at, later int64, id string) {
+			w.send("a", at, []string{id, "orderSn=" + id}[w.IntN(2)], "g")
+			w.send("b", later, []string{id, "orderNo=" + id}[w.IntN(2)])
+		}, "a[(key) orderSn]>b[(key) orderNo]"},
+		{"batches", func(w *world, i int, at, later int64, id string) {
+			w.send("a", at, "orderId="+id, "g")
+			if batch = append(batch, "orderIds[]="+id); i%5 == 4 {
+				w.send("b", later, strings.Join(batch, " "))
+				batch = nil
+			}
+		}, "a[orderId]>b[orderIds[]]"},
+		{"a young shop, in which every order has a new user", func(w *world, _ int, at, later int64, id string) {
+			user := fmt.Sprint(" userId=", w.Int64())
+			w.send("signups", at, user, "welcome@sender of a")
+			w.send("a", at+second, "orderSn="+id+user+" shopId=7 eventId="+w.uuid(), "g")
+			w.send("b", later+second, "orderSn="+id+user+" shopId=7 eventId="+w.uuid())
+			w.send("logins", at+w.about(3*second), user)
+		}, "a[orderSn]>b[orderSn]"},
+		{"names that say nothing", func(w *world, _ int, at, later int64, id string) {
+			coarse := fmt.Sprint(" aId=x", w.IntN(400))
+			w.send("a", at, "zId="+id+coarse, "g")
+			w.send("b", later, "zId="+id+coarse)
+		}, "a[zId]>b[zId]"},
+		{"an event ID that is passed on", func(w *world, _ int, at, later int64, id string) {
+			event := w.uuid()
+			w.send("a", at, "eventId="+event+" id="+id, "g")
+			w.send("b", later, "causationId="+event+" id="+id)
+		}, "a[id]>b[id]"},
+		{"counters that collide", func(w *world, i int, at, later int64, _ string) {
+			w.send("a", at, fmt.Sprint("orderId=", 1000+i, " userId=", 1003+i), related)
+			w.send("b", later, fmt.Sprint("orderId=", 1000+i, " paymentId=", 998+i, " userId=", 1003+i), "h")
+			w.send("tickets", later+w.about(20*ms), fmt.Sprint("ticketId=", 1000+i))
+			w.send("notes", later+w.about(20*ms), fmt.Sprint("id=", 1000+i))
+		}, "a[orderId]>b[orderId]"},
+		{"keys that suffice", func(w *world, _ int, at, later int64, id string) {
+			trade := " tradeNo=" + w.uuid()
+			w.send("a", at, id+trade, "g")
+			w.send("b", later, id+trade)
+		}, "a[]>b[]"},
+		{"a user's ID as the key", func(w *world, _ int, at, later int64, id string) {
+			user := fmt.Sprint("customer-", w.IntN(40))
+			w.send("a", at, user+" orderSn="+id, "g")
+			w.send("b", later, user+" orderSn="+id)
+		}, "a[orderSn]>b[orderSn]"},
+	} {
+		for _, cases := range []int{300, 6000} {
+			w := newWorld()
+			w.each(cases, func(i int, at int64, id string) { c.build(w, i, at, at+w.about(20*ms), id) })
+			s := w.survey(t)
+			var got []string
+			for _, l := range s.Links {
+				got = append(got, fmt.Sprint(l.From, l.Fields, ">", l.To, l.NextFields))
+				if r := s.RowOf(l); r.Missing > 0 || r.Reused || r.Exact && r.Reached != cases || r.Reached < cases/8 {
+					t.Errorf("%s, %d cases: %d have reached %s and %d are missing; reused: %v", c.name, cases, r.Reached, l.To, r.Missing, r.Reused)
+				}
+			}
+			if text := strings.ReplaceAll(strings.Join(got, " "), " [", "["); text != c.want {
+				t.Errorf("%s, %d cases: got %q, want %q", c.name, cases, text, c.want)
+			}
+		}
+	}
+}
+
+// From the 200th order to the 300th, an older node records the later step.
+func TestUnindexedMessagesMakeKeysUnknown(t *testing.T) {
+	w := newWorld()
+	w.each(500, func(i int, at int64, id string) {
+		w.send("a", at, "orderSn="+id, "g")
+		switch {
+		case 200 <= i && i < 300:
+			w.send("b", at+w.about(20*ms), "?")
+		case i != 400:
+			w.send("b", at+w.about(20*ms), "orderSn="+id)
+		}
+	})
+	s := w.survey(t)
+	r := s.RowOf(s.Links[0])
+	if r.Reached != 399 || r.Unknown != 100 || r.Missing != 1 || r.Unindexed.Later != 100 || r.Worsened {
+		t.Errorf("got %+v", r)
+	}
+	stops, _, err := s.Stopped(t.Context(), w.judge, &r, func(int64, int64) {})
+	if got := Count(stops); err != nil || !slices.Equal(got, []Reason{{Reason: Unknown, Keys: 100}, {Reason: Consumed, Keys: 1}}) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	if found, err := watch(t, new(Watcher), w, w.judge); err != nil || len(found) > 0 {
+		t.Errorf("got %+v, %v", found, err)
+	}
+}
+
+func TestAnEarlierReleaseFollowsNoKeyOnALinkByID(t *testing.T) {
+	text, err := json.Marshal(Breakage{Link: &Link{Fields: []string{"orderSn"}, NextFields: []string{"orderSn"}}})
+	var old struct{ Link struct{ KeyPrefix string } }
+	if err != nil || json.Unmarshal(text, &old) != nil || !strings.Contains(old.Link.KeyPrefix, " ") {
+		t.Errorf("a key can have the prefix %q: %v", old.Link.KeyPrefix, err)
+	}
+}

@@ -1,0 +1,75 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// FollowsIDs reports whether the selection follows a flow by business IDs.
+func (s *Selection) FollowsIDs() bool { return s.IDField+s.NextIDField != "" }
+
+// followUp returns where the keys of a selection of unfollowed messages must appear.
+func (s *Selection) followUp() trail.FollowUp {
+	f := trail.FollowUp{KeyPrefix: s.KeyPrefix, ByTrace: s.ByTrace, Fields: trail.ParseFields(s.IDField), NextFields: trail.ParseFields(s.NextIDField)}
+	for _, step := range s.Next {
+		f.In = append(f.In, trail.ParseFlowStep(step))
+	}
+	return f
+}
+
+// unfollowedByID returns the IDs of the messages of which no business ID has reached the next step. It leaves out the messages that
+// are not indexed, and those whose follow-up may not be. complete is false if there may be any.
+func (s *Sources) unfollowedByID(ctx context.Context, sel *Selection) (ids []string, complete bool, err error) {
+	if s.Trail.IDHasher() == nil {
+		return nil, false, invalid("this node does not index business IDs, so it cannot tell which of them have reached the next step")
+	}
+	q := trail.UnfollowedQuery{Step: trail.FlowStep{Topic: sel.Topic, Tag: sel.Tag}, FollowUp: sel.followUp(), Wholly: true,
+		FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}
+	storedMicros := map[string]int64{}
+	err = s.Trail.Unfollowed(ctx, q, func(m *trail.Message) error {
+		if first, known := storedMicros[m.ID]; !known || m.AppendedMicros < first {
+			storedMicros[m.ID] = m.AppendedMicros
+		}
+		if len(storedMicros) > MaxMessages {
+			return errTooMany
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, false, selectionError(sel, err)
+	}
+	// Look for unindexed messages last, so that none of those that the search has seen is missed.
+	complete = true
+	var unknownUntil int64
+	err = s.Trail.StepShapes(ctx, sel.FromMicros, math.MaxInt64, append(sel.NextTopics(), sel.Topic), func(shape *trail.StepShape) {
+		if m := &shape.Message; q.IsNext(m) && q.MayCarryMore(m) {
+			complete, unknownUntil = false, max(unknownUntil, m.AppendedMicros)
+		} else if q.Step.Has(m) && q.MayExpectMore(m) {
+			complete = false
+		}
+	})
+	found := len(storedMicros)
+	maps.DeleteFunc(storedMicros, func(_ string, at int64) bool { return at <= unknownUntil })
+	if err == nil && found > 0 && len(storedMicros) == 0 {
+		err = invalid("some messages of %s have business IDs that are not indexed, so IDs that seem to have stopped may have arrived: "+
+			"check them with contrail message grep, and replay their messages by ID", some(sel.Next))
+	}
+	return slices.Sorted(maps.Keys(storedMicros)), complete, err
+}
+
+// selectionError explains the errors of a query that the user can correct.
+func selectionError(sel *Selection, err error) error {
+	switch {
+	case errors.Is(err, trail.ErrNeverFollowed):
+		return invalid("no key of %s has reached %s since an hour before the time range, so every message would be replayed: "+
+			"check the names, or start the range at a time when the step worked", sel.Topic, some(sel.Next))
+	case errors.Is(err, trail.ErrTooLarge):
+		return invalid("the selection is too large: %v", err)
+	}
+	return err
+}
