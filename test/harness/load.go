@@ -23,7 +23,9 @@ type Acked struct {
 type Load struct {
 	Addr, Topic string
 	Conns       int
-	BodyBytes   int // 0: 200
+	BodyBytes   int                    // 0: 200
+	Body        func(id string) string // if not nil, it replaces BodyBytes
+	Pause       time.Duration          // before each send
 
 	mu     sync.Mutex
 	acked  []Acked
@@ -56,7 +58,12 @@ func (l *Load) conn(i int, stop chan struct{}) {
 			return
 		default:
 		}
+		time.Sleep(l.Pause)
 		id := fmt.Sprintf("7F00000100002A9F%016X", l.number.Add(1))
+		body := make([]byte, cmp.Or(l.BodyBytes, 200))
+		if l.Body != nil {
+			body = []byte(l.Body(id))
+		}
 		l.sent.Add(1)
 		f, err := c.Do(wire.SendMessageV2, []rpc.Field{
 			{Name: "a", Value: "load"}, {Name: "b", Value: l.Topic}, {Name: "c", Value: "TBW102"},
@@ -64,7 +71,7 @@ func (l *Load) conn(i int, stop chan struct{}) {
 			{Name: "e", Value: strconv.Itoa(i % Queues)}, {Name: "f", Value: "0"},
 			{Name: "g", Value: strconv.FormatInt(time.Now().UnixMilli(), 10)},
 			{Name: "h", Value: "0"}, {Name: "i", Value: "UNIQ_KEY\x01" + id + "\x02KEYS\x01key-" + id + "\x02"},
-		}, make([]byte, cmp.Or(l.BodyBytes, 200)))
+		}, body)
 		if err != nil {
 			time.Sleep(5 * time.Millisecond) // the broker is being killed
 			continue
