@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -86,6 +87,7 @@ func upgradeWithIDs(t *testing.T, o harness.ClusterOptions) {
 	last.AwaitID("SN-upgraded")
 	expectUnknown("SN-before")
 	harness.Contrail(t, "topic", "set", "private", "--id-fields", "memo", "--server", first.Console)
+	first.Contrail("topic", "create", "narrow", "--id-fields", "off", "--groups", harness.Groups[0])
 	backup := filepath.Join(t.TempDir(), "backup")
 	first.Contrail("backup", backup)
 
@@ -95,16 +97,20 @@ func upgradeWithIDs(t *testing.T, o harness.ClusterOptions) {
 	harness.Run(t, old, "topic", "set", "private", "--queues", "6", "--server", first.Console)
 	harness.Run(t, old, "topic", "update", "private", "--write-queues", "7", "--read-queues", "7", "--broker", first.Broker())
 	harness.Run(t, old, "export", "--server", first.Console)
-	out, err := exec.Command(current, "topic", "create", "new", "--id-fields", "off", "--broker", first.Broker()).CombinedOutput()
-	if err == nil || !strings.Contains(string(out), "contrail.id.fields") {
-		t.Errorf("the old version did not reject idFields: %s", out)
+	for _, args := range [][]string{{"new", "--id-fields", "off"}, {"narrow"}} { // it must not drop the attribute silently
+		out, err := exec.Command(current, slices.Concat([]string{"topic", "create", "--broker", first.Broker()}, args)...).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), "contrail.id.fields") {
+			t.Errorf("the old version did not reject topic create %v: %s", args, out)
+		}
 	}
 
 	replace(current)
 	send("private", "again")
 	last.AwaitID("M-again")
 	last.AwaitID("SN-upgraded")
-	expectUnknown("SN-again")
+	if found, _, err := last.SearchID("SN-again"); err != nil || found > 0 {
+		t.Errorf("a field that the rule does not name was indexed: %d messages, %v", found, err)
+	}
 	expectUnknown("SN-downgraded")
 
 	if o.Trail != "embedded" {

@@ -43,9 +43,9 @@ func ParseRule(text string) (*Rule, error) {
 	r := &Rule{auto: len(entries) == 0}
 	for _, entry := range entries {
 		switch strings.ToLower(entry) {
-		case autoWord, "default", "on", "true":
+		case autoWord, "default", "on", "true", "自动", "默认":
 			r.auto = true
-		case offWord, "none", "false":
+		case offWord, "none", "false", "关闭":
 			if len(entries) > 1 {
 				return nil, fmt.Errorf("%q cannot be combined with other fields", entry)
 			}

@@ -5,7 +5,7 @@ import { axeViolations, screenshot } from '../helpers.mjs'
 import { bin } from '../node.mjs'
 import { edit } from '../proxy.mjs'
 import { until } from '../shop.mjs'
-import { confirm, control, node, themes, times, visit } from './context.mjs'
+import { control, node, posted, themes, times, visit } from './context.mjs'
 
 describe('the business IDs of a topic', () => {
   const contrail = (args, input) => execFileSync(bin('contrail'), [...args, '--broker', node.broker], { input })
@@ -27,8 +27,12 @@ describe('the business IDs of a topic', () => {
     t.after(() => node.api('/definitions/delete', { topics: ['parcels'] }))
     await inThemes('empty', (page) => control(page, 'id-fields').waitFor())
 
-    const order = (i) => JSON.stringify({ orderSn: `SN-${i}`, ...(i % 4 === 0 && { items: [{ skuId: 7 }, { skuId: 8 }] }) })
-    contrail(['produce', 'parcels'], [...times(8, order), 'left at the front door', '{"userId": "13800138000"}'].join('\n'))
+    const order = (i) =>
+      JSON.stringify({ orderSn: `SN-${i}`, ...(i % 4 === 0 && { items: [{ skuId: 7 }, { skuId: 8 }] }) })
+    contrail(
+      ['produce', 'parcels'],
+      [...times(8, order), 'left at the front door', '{"userId": "13800138000"}'].join('\n'),
+    )
     await until(node, '/topics/parcels/ids', (ids) => ids.messages === 10)
     await inThemes('found', async (page) => {
       await control(page, 'gaps').locator('[data-code=unreadable]').waitFor()
@@ -43,14 +47,17 @@ describe('the business IDs of a topic', () => {
       )
     })
     const disabled = { '/topics/parcels/ids': edit((ids) => ({ ...ids, enabled: false })) }
-    await inThemes('disabled', (page) => control(page, 'business-ids').getByText('trail.businessIds').waitFor(), disabled)
+    await inThemes(
+      'disabled',
+      (page) => control(page, 'business-ids').getByText('trail.businessIds').waitFor(),
+      disabled,
+    )
 
     await visit(path, async (page) => {
       await control(page, 'id-fields').click()
       await control(page, 'dialog', 'idFields').fill('order_sn, waybil')
       await screenshot(page, 'topic-ids-form')
-      await control(page, 'save').click()
-      const [, request] = await confirm(page)
+      const [, request] = await posted(page, control(page, 'save'))
       assert.deepEqual(request.topics, [{ name: 'parcels', idFields: 'order_sn, waybil' }])
       assert.match(await control(page, 'business-ids').locator('.warn').innerText(), /of waybil is/)
     })

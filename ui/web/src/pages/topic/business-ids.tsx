@@ -84,7 +84,7 @@ function Summary({ ids }: { ids: TopicIds }) {
   }
   const findsNothing = ids.withIds === 0 && ids.withKeys === 0 && ids.gaps.length === 0
   return (
-    <div className="pad" role="status">
+    <div className="pad" role="status" style={{ marginTop: 14 }}>
       <b>{w.headline(share(ids.withIds, ids.messages), count(ids.messages))}</b>{' '}
       {!!ids.withKeys && w.withKeys(share(ids.withKeys, ids.messages))}
       {findsNothing && w.nameFields}
@@ -92,6 +92,8 @@ function Summary({ ids }: { ids: TopicIds }) {
     </div>
   )
 }
+
+const firstColumn = { width: '36%' } // so that the numbers of both tables line up
 
 function Tables({ ids }: { ids: TopicIds }) {
   const w = useT().topicIds
@@ -117,7 +119,9 @@ function Tables({ ids }: { ids: TopicIds }) {
         <table className="plain-table tight" data-test="fields">
           <thead>
             <tr>
-              <th scope="col">{w.field}</th>
+              <th scope="col" style={firstColumn}>
+                {w.field}
+              </th>
               {counts}
               <td />
             </tr>
@@ -125,10 +129,12 @@ function Tables({ ids }: { ids: TopicIds }) {
           <tbody>
             {ids.fields.map((f) => (
               <tr key={f.name}>
-                <td className="mono">{f.name}</td>
+                <td className="mono" style={{ overflowWrap: 'anywhere' }}>
+                  {f.name}
+                </td>
                 {cells(f.messages)}
                 <td>
-                  <div className="meter">
+                  <div className="meter" style={{ maxWidth: 240 }}>
                     <i style={{ width: `${(100 * f.messages) / ids.messages}%` }} />
                   </div>
                 </td>
@@ -142,7 +148,9 @@ function Tables({ ids }: { ids: TopicIds }) {
         <table className="plain-table tight" data-test="gaps" style={{ marginTop: 16 }}>
           <thead>
             <tr>
-              <th scope="col">{w.gap}</th>
+              <th scope="col" style={firstColumn}>
+                {w.gap}
+              </th>
               {counts}
               <th scope="col">{w.next}</th>
             </tr>
