@@ -359,6 +359,8 @@ var limits = []struct {
 		{"Length of an ID", "broker/state/message/businessid.MaxValueBytes", inBytes},
 		{"Nesting depth of a body", "broker/state/message/businessid.maxDepth", plain},
 		{"Fields that a topic names", "broker/state/message/businessid.MaxRuleFields", plain},
+		{"Changes of a topic's fields or schema by which the trail may lag; older messages are not indexed", "broker/state/message/businessid.MaxChanges", plain},
+		{"Field names and types of a Protobuf schema that the index uses; the most deeply nested are left out", "broker/state/message/businessid.MaxLayoutBytes", inBytes},
 	}},
 	{"API of each node", []limit{
 		{"Concurrent requests", "ui/server/call.MaxRequests", plain},
