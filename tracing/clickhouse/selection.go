@@ -34,7 +34,13 @@ func selectionArgs(group string, topics []string, from, to int64) []any {
 func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.Message) ([]trail.Message, error) {
 	q := sel.Query
 	q.Topic = ""
-	matches, err := s.matchesQuery(ctx, &q)
+	index, err := s, error(nil)
+	if q.Field != "" { // a business ID is looked up in the index of places
+		if index, err = s.steady(ctx); err != nil {
+			return nil, err
+		}
+	}
+	matches, err := index.matchesQuery(ctx, &q)
 	if err != nil {
 		return nil, err
 	}

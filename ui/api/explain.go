@@ -59,9 +59,19 @@ type Found struct {
 	Tags       []trail.FoundTag   `json:"tags"`                 // matching tags from the last hour
 	Errors     []trail.FoundError `json:"errors,omitempty"`     // up to 8 errors whose type or message matches, the most recent first
 	MoreErrors bool               `json:"moreErrors,omitempty"` // whether further errors match
+	// The fields in which recent messages have the whole text as a business ID, the best first.
+	IDs []FoundID `json:"ids,omitempty"`
 	// whole keys that were also looked up, formed by fitting the search text into the pattern of existing keys
 	Guessed  []string       `json:"guessed"`
 	Coverage trail.Coverage `json:"coverage"` // how completely the trail covers the requested range
+}
+
+// A FoundID is a field in which a message has the search text as a business ID.
+type FoundID struct {
+	Field     string `json:"field"`     // the field's name
+	Topic     string `json:"topic"`     // topic of the newest such message
+	AtMicros  int64  `json:"atMicros"`  // its store time, Unix µs
+	OrderLike bool   `json:"orderLike"` // whether the field's name suggests an order, rather than a user or a product
 }
 
 // Explanation is a plain-text account of a message, a key, a trace, a consumer group or an application.

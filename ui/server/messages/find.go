@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
@@ -31,8 +32,34 @@ func Find(c *call.Call, in *findQuery) (*api.Found, error) {
 		return nil, err
 	}
 	found := find(c, ctx, in.What, true)
+	if found.IDs = findIDs(c, ctx, in.What); len(found.IDs) > 0 && found.Answer != trail.Failed {
+		found.Answer, found.Reason = trail.Found, ""
+	}
 	c.QualifyAbsence(found.Answer, &found.Reason)
 	return &found, nil
+}
+
+// findIDs returns the fields in which the newest messages with a business ID have it. They are only suggestions, so a failure leaves
+// them out.
+func findIDs(c *call.Call, ctx context.Context, text string) (found []api.FoundID) {
+	if !c.IndexesIDs() {
+		return nil
+	}
+	c.AuditIDSearch("", "")
+	q := trail.Query{Key: text, Field: trail.AnyField, Buckets: -1}
+	q.FromMicros, q.ToMicros, _ = new(KeyRange).Bounds(c)
+	m, _ := call.VisibleTrail{Reader: c.Trail}.Search(trail.WithoutWaiting(ctx), q)
+	for i := range m.Messages {
+		newest := &m.Messages[i]
+		for _, field := range idmatch.FieldsOf(newest, text, c.Trail.IDHasher()) {
+			if field != "" && !slices.ContainsFunc(found, func(f api.FoundID) bool { return f.Field == field }) {
+				found = append(found, api.FoundID{Field: field, Topic: newest.SentTo(), AtMicros: newest.AppendedMicros,
+					OrderLike: idmatch.RankOf(field) == idmatch.Order})
+			}
+		}
+	}
+	slices.SortFunc(found, func(a, b api.FoundID) int { return idmatch.Compare(a.Field, b.Field) })
+	return found[:min(len(found), maxFindResults)]
 }
 
 // partialKeyRange is short, because no index helps to find a part of a key.

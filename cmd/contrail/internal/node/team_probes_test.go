@@ -108,6 +108,11 @@ var teamProbes = []probe{
 	{"messageRaw", "/messages/$offsetID/raw", "$team-body-4"},
 	{"keyJourney", "/keys/common-key", "$team-billing"},
 	{"keyJourney", "/keys/common-key?lifecycles=1", "$team-billing"},
+	{"keyJourney", "/keys/$team-body-3", "$team-billing"}, // the whole body is a business ID
+	{"messages", "/messages?key=$team-body-3&field=(body)", "$team-id-3"},
+	{"explain", "/explain?what=$team-body-3", "$team-id-3"},
+	{"find", "/find?what=$team-body-3", "$team-orders"},
+	{"deadLetters", "/dead-letters/$team-billing?key=$team-body-0", "$team-id-0"},
 	{"keyJourney", "/keys/$team-key-rejected", "$team-orders"},
 	{"waitForKey", "/keys/$team-key-0/wait?group=$team-billing&for=dead-letter&timeout=0s", "$team-id-0"},
 	{"traceJourney", "/traces/$trace?lifecycles=1", "$team-billing"},

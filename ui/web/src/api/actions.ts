@@ -42,6 +42,7 @@ export type DeadLetterFilter = {
   topic?: string
   tag?: string
   key?: string
+  field?: string
   state?: string
   reason?: string
   attempts?: string

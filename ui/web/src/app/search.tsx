@@ -53,6 +53,7 @@ export function useGoTo() {
     if (g.kind === 'group') return go('/groups/$group', { group: g.name })
     if (g.kind === 'client') return go('/clients', {}, { q: g.name })
     if (g.kind === 'found' || g.kind === 'key') return go('/keys/$key', { key: g.name })
+    if (g.kind === 'business') return go('/keys/$key', { key: g.name }, g.orderLike ? {} : { field: g.field })
     if (g.kind === 'trace') return go('/traces/$trace', { trace: g.name })
     if (g.kind === 'producer') return go('/messages', {}, { producerGroup: g.name })
     if (g.kind === 'error') return go('/messages', {}, { topic: g.topic, error: g.id, ...errorRange })
@@ -70,6 +71,11 @@ export function describeSuggestion(g: Suggestion, t: Dictionary, zone: Zone): { 
       hint: [g.place, g.group, t.suggestions.topic(g.topic), stamp(g.atMicros / 1000, zone, now())]
         .filter(Boolean)
         .join(' · '),
+    }
+  if (g.kind === 'business')
+    return {
+      text: t.idLookup.suggestion(g.field, g.name),
+      hint: [stamp(g.atMicros / 1000, zone, now()), t.suggestions.topic(g.topic)].join(' · '),
     }
   if (g.kind === 'found')
     return {
@@ -115,10 +121,12 @@ export function Search() {
       suggest(text, { ...names, ...fresh }).find((g) => 'name' in g && g.kind !== 'key' && g.name === text.trim())
     if (exact?.kind === 'topic' || exact?.kind === 'group' || exact?.kind === 'application') return select(exact)
     // The same goes for an exception's name.
-    const matchesPending = !!fresh && !partialMatches && looksLikeError(text)
+    // And for an order number that looks like a message ID or a trace ID.
+    const mayBeOrder = active === 0 && (chosen?.kind === 'id' || chosen?.kind === 'trace')
+    const matchesPending = !partialMatches && (mayBeOrder || (!!fresh && looksLikeError(text)))
     const matches = matchesPending ? await findNow(text.trim()).catch(() => undefined) : undefined
     const best = matches && suggest(text, names, matches)[0]
-    select(best?.kind === 'error' ? best : chosen)
+    select(best?.kind === 'error' || best?.kind === 'business' ? best : chosen)
   }
   const onKeyDown = (e: React.KeyboardEvent) => {
     if (e.key === 'ArrowDown' || e.key === 'ArrowUp') {

@@ -49,6 +49,7 @@ function address(h: string): string {
 }
 
 export type Suggestion =
+  | ({ kind: 'business'; name: string } & FoundId)
   | { kind: 'id'; id: string; identity?: DecodedId }
   | { kind: 'application' | 'topic' | 'group' | 'producer' | 'client' | 'key' | 'trace'; name: string }
   | { kind: 'tag'; name: string; topic: string }
@@ -83,7 +84,11 @@ export type PartialMatches = {
   keys: { key: string; how: string; topic: string; atMicros: number; text: string }[]
   tags: { tag: string; topic: string }[]
   errors?: FoundError[]
+  ids?: FoundId[]
 }
+
+/** A field in which a message has the whole text as a business ID. */
+type FoundId = { field: string; topic: string; atMicros: number; orderLike: boolean }
 
 // The usual forms of a trace ID or context. The search by trace ID itself accepts any text.
 const traceLike = /^(TID:|\d\d?-)?([0-9a-f]{15,32}|[0-9a-f]{8}-[0-9a-f-]{24,27})([.:-][0-9a-f.:-]+)?$/i
@@ -101,7 +106,11 @@ export function suggest(text: string, names: Names, partial?: PartialMatches): S
   const s = parseId(text.trim())
   if (!s) return []
   const identity = decodeId(s)
-  const found: Suggestion[] = identity ? [{ kind: 'id', id: s, identity }] : []
+  const ids = (partial?.ids ?? []).map((x): Suggestion => ({ kind: 'business', name: text.trim(), ...x }))
+  // An order number may look like a message ID or a trace ID. Other fields may hold a copy of one.
+  const isOrder = !!partial?.ids?.[0]?.orderLike
+  const found: Suggestion[] = isOrder ? ids.slice(0, 1) : []
+  if (identity) found.push({ kind: 'id', id: s, identity })
   const hex32 = /[0-9a-f]{32}/i.test(s) // any other form is more likely a key
   const trace: Suggestion[] = traceLike.test(s) ? [{ kind: 'trace', name: s }] : []
   if (hex32) found.push(...trace)
@@ -134,7 +143,7 @@ export function suggest(text: string, names: Names, partial?: PartialMatches): S
   const isExact = (k: Suggestion): boolean => k.kind === 'found' && k.name === s
   const mayBeWhole = !keys.some(isExact) && keys.some((k) => k.kind === 'found' && k.name.startsWith(s))
   if (mayBeWhole) found.push({ kind: 'key', name: s })
-  found.push(...keys.filter(isExact), ...keys.filter((k) => !isExact(k)))
+  found.push(...keys.filter(isExact), ...ids.slice(isOrder ? 1 : 0), ...keys.filter((k) => !isExact(k)))
   found.push(...like((n) => n.startsWith(lower)))
   const errors = (partial?.errors ?? []).map((e): Suggestion => ({ kind: 'error', ...e }))
   // An error often quotes the key of its message, and a pasted key must still lead to that key.

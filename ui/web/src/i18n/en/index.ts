@@ -26,6 +26,7 @@ import {
   verify,
 } from './operations'
 import { incidents } from './incidents'
+import { idLookup } from './id-lookup'
 import { keyTimeline } from './key-timeline'
 import { ledger } from './ledger'
 import { lists } from './lists'
@@ -72,6 +73,7 @@ export const en = {
   clients,
   messages,
   lifecycle,
+  idLookup,
   keyTimeline,
   waterfall,
   ledger,

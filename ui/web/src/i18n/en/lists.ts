@@ -11,7 +11,7 @@ export const lists = {
   noneOfTeam: (team: string) => `Nothing here belongs to the team “${team}”.`,
   nameRequired: 'Enter a name.',
   search: {
-    placeholder: 'Search by message ID, key, application, topic, group or error',
+    placeholder: 'Search by order number, key, message ID, application, topic, group or error',
     error: (title: string) => `Error: ${title}`,
     moreErrors: 'More errors match; type more to narrow them.',
     coverage: 'Errors, and parts of the keys of failed or rejected messages, are found for the last 24 hours.',

@@ -11,6 +11,7 @@ export const messages = {
     topic: 'topic',
     tag: 'tag',
     key: 'key',
+    field: 'ID field',
     trace: 'trace ID',
     producerGroup: 'producer group',
     client: 'producer client',
@@ -46,12 +47,13 @@ export const messages = {
   groupHint: 'only messages delivered to the group',
   placeholders: {
     id: 'message ID or offset message ID',
-    key: 'exact key',
+    key: 'key or business ID',
+    field: 'such as orderSn',
     trace: 'As your tracing tool shows it',
   },
   prompts: {
     id: 'Paste a message ID or an offset message ID, then press Enter to open the message.',
-    key: 'Enter a key exactly as the producer set it.',
+    key: 'Enter a whole key, or a business ID such as an order number.',
     trace: 'Paste a trace ID to find the messages sent in that trace.',
   },
   browsing: 'Browsing does not affect consumers.',

@@ -64,6 +64,7 @@ export const replays = {
       'The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.',
     offline: "No consumer is online. The messages will wait in the group's retry topic.",
     paused: 'The group is paused. The replay waits until you resume what is paused.',
+    unindexed: 'The business IDs of some messages in this range are not indexed, so the selection may miss them.',
     'filters-differ': 'The group had several subscriptions to one topic. A message that matches any is replayed.',
   } as Record<string, string>,
   started: 'Started',

@@ -121,7 +121,7 @@ export const common: typeof en = {
     offsetId: (ip, port, pos) => `Offset 消息 ID：Broker ${ip}:${port}，日志位置 ${pos}`,
     grpcId: (at) => `gRPC 客户端的消息 ID，生成于 ${at}`,
     unrecognizedId: '按消息 ID 查找（不符合任何已知格式）',
-    keyHint: '全部主题，轨迹保留期内',
+    keyHint: '全部主题中的 Key 和业务 ID',
     traceHint: '全部主题，最近 24 小时；若上方范围更长则以其为准',
     topicHint: '队列、消费组、最新消息',
     groupHint: '堆积、消费者、订阅关系',

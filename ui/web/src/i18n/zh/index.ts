@@ -27,6 +27,7 @@ import {
   verify,
 } from './operations'
 import { incidents } from './incidents'
+import { idLookup } from './id-lookup'
 import { keyTimeline } from './key-timeline'
 import { ledger } from './ledger'
 import { lists } from './lists'
@@ -73,6 +74,7 @@ export const zh: typeof en = {
   clients,
   messages,
   lifecycle,
+  idLookup,
   keyTimeline,
   waterfall,
   ledger,

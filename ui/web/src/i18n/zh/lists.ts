@@ -11,7 +11,7 @@ export const lists: typeof en = {
   noneOfTeam: (team) => `这里没有属于团队“${team}”的内容。`,
   nameRequired: '请输入名称。',
   search: {
-    placeholder: '消息 ID、Key、应用、主题、消费组、错误…',
+    placeholder: '订单号、Key、消息 ID、应用、主题、消费组、错误…',
     error: (title) => `错误：${title}`,
     moreErrors: '还有更多匹配的错误，请继续输入。',
     coverage: '错误和 Key 的模糊查询仅覆盖最近 24 小时内失败或被拒绝的消息。',

@@ -11,6 +11,7 @@ export const messages: typeof en.messages = {
     topic: '主题',
     tag: 'Tag',
     key: 'Key',
+    field: 'ID 字段',
     trace: 'Trace ID',
     producerGroup: '生产者组',
     client: '生产者客户端',
@@ -46,12 +47,13 @@ export const messages: typeof en.messages = {
   groupHint: '仅限已投递给该消费组的消息',
   placeholders: {
     id: '客户端消息 ID 或 Offset 消息 ID',
-    key: 'Key（精确匹配）',
+    key: 'Key 或业务 ID',
+    field: '如 orderSn',
     trace: '链路追踪工具中显示的 ID',
   },
   prompts: {
     id: '粘贴任一格式的消息 ID，按回车查看轨迹。',
-    key: '请输入 Key，须与生产者设置的完全一致。',
+    key: '请输入完整的 Key，或订单号等业务 ID。',
     trace: '粘贴 Trace ID，可查到该链路中发送的消息。',
   },
   browsing: '查看不会影响消费。',

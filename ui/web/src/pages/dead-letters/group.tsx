@@ -13,6 +13,7 @@ import { curlGet } from '../../lib/cli'
 import { isLong } from '../../lib/names'
 import { count } from '../../lib/format'
 import { fromUrl, resolve } from '../../lib/range'
+import { Unindexed } from '../../components/id-lookup'
 import { PageActions } from '../../components/actions'
 import { Loaded } from '../../components/states'
 import { ActionButton } from '../../components/dialog'
@@ -30,13 +31,14 @@ const reasons = ['failed', 'timeout', 'given-up', 'unblocked', 'unknown']
 /** Reads the filter from the URL. If the URL has no time range, all retained dead letters match. */
 function useFilter(): DeadLetterFilter {
   const [params] = useUrl()
-  const { last, from, to, topic, tag, key, state, attempts, reason, error } = params
+  const { last, from, to, topic, tag, key, field, state, attempts, reason, error } = params
   return useMemo(() => {
     const known = state === 'open' || state === 'resent' ? state : undefined
     const filter: DeadLetterFilter = {
       topic,
       tag,
       key,
+      field: key && field,
       error,
       state: known,
       reason: reasons.includes(reason ?? '') ? reason : undefined,
@@ -48,7 +50,7 @@ function useFilter(): DeadLetterFilter {
       ? { from: Math.floor(r.from / 1000) * 1e6 }
       : { from: Math.round(r.from) * 1000, to: Math.round(r.to) * 1000 }
     return { ...filter, ...bounds }
-  }, [last, from, to, topic, tag, key, state, attempts, reason, error])
+  }, [last, from, to, topic, tag, key, field, state, attempts, reason, error])
 }
 
 export function GroupDeadLettersPage() {
@@ -116,6 +118,16 @@ export function GroupDeadLettersPage() {
           placeholder={t.messages.placeholders.key}
           onCommit={(v) => v !== (params.key ?? '') && set({ key: v || undefined, sel: undefined }, false)}
         />
+        {params.key && (
+          <FilterInput
+            name="field"
+            initial={params.field ?? ''}
+            width={180}
+            autoFocus={false}
+            placeholder={t.idLookup.fieldHint}
+            onCommit={(v) => v !== (params.field ?? '') && set({ field: v || undefined, sel: undefined }, false)}
+          />
+        )}
         <FilterInput
           name="topic"
           initial={params.topic ?? ''}
@@ -171,6 +183,7 @@ export function GroupDeadLettersPage() {
           </span>
         )}
       </div>
+      <Unindexed ranges={query.data?.pages.at(-1)?.unindexed} value={filter.key} />
       <ErrorList
         key={group}
         group={group}

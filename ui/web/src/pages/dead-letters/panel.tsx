@@ -45,6 +45,7 @@ export function DeadLetterPanel({
         <Fact name={t.deadLetters.topic} value={<TopicName name={d.topic} />} />
         <Fact name={t.messages.columns.tag} value={d.tags} />
         <Fact name={t.messages.columns.keys} value={d.keys} mono />
+        {d.businessId?.value && <Fact name={d.businessId.field} value={d.businessId.value} mono />}
         <Fact name={t.deadLetters.deadLetteredAt} value={<TimeAge ms={d.storedAt} />} />
         <Fact name={t.deadLetters.attempts} value={count(d.attempts)} />
         <Fact name={t.deadLetters.reason} value={reasonOf(d, t.deadLetters).long} />

@@ -24,7 +24,7 @@ import { ResendOptionFields, defaultOptions, validOptions, type ResendOptions } 
 /** The fields of a dead letter that the dialog needs. */
 export type ResendCandidate = Pick<
   DeadLetter,
-  'broker' | 'offset' | 'topic' | 'uniqKey' | 'originMessage' | 'keys' | 'resentAt'
+  'broker' | 'offset' | 'topic' | 'uniqKey' | 'originMessage' | 'keys' | 'businessId' | 'resentAt'
 >
 export type ResendTarget = { letters: ResendCandidate[] } | { filter: DeadLetterFilter }
 
@@ -274,7 +274,7 @@ function Outcomes({ outcomes, letters }: { outcomes: ResendResult[]; letters: Re
               return (
                 <tr key={`${o.broker}/${o.offset}`}>
                   <td className="mono" title={id}>
-                    {d?.keys || (id ? truncateMiddle(id) : `${o.broker} : ${o.offset}`)}
+                    {d?.keys || d?.businessId?.value || (id ? truncateMiddle(id) : `${o.broker} : ${o.offset}`)}
                   </td>
                   <td>
                     <span className={tones[o.outcome]}>{w.outcomes[o.outcome] ?? o.outcome}</span>{' '}

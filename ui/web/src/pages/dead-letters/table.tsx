@@ -11,6 +11,7 @@ import { onGroup, onTopic } from '../../lib/rights'
 import { bars } from '../../lib/buckets'
 import { bytes, count, truncateMiddle } from '../../lib/format'
 import { stamp } from '../../lib/time'
+import { IdLabel } from '../../components/id-lookup'
 import { StatusMessage } from '../../components/states'
 import { monoWidth, type Column } from '../../components/column'
 import { ActionButton } from '../../components/dialog'
@@ -37,7 +38,7 @@ function useColumns(checked: Set<string>, toggle: (d: DeadLetter) => void, rows:
   const t = useT()
   const zone = useZone()
   const reported = rows.some((d) => d.error)
-  const keysWidth = useMemo(() => monoWidth(rows.map((d) => d.keys ?? '')), [rows])
+  const keysWidth = useMemo(() => monoWidth(rows.map((d) => d.keys ?? d.businessId?.value ?? '')), [rows])
   // A time that is not of today has a date too.
   const timeWidth = monoWidth([stamp(rows.at(-1)?.storedAt ?? 0, zone, now(), 'ms')])
   const failedAgain = useMemo(() => deadAgain(rows), [rows])
@@ -98,8 +99,9 @@ function useColumns(checked: Set<string>, toggle: (d: DeadLetter) => void, rows:
         label: c.keys,
         width: keysWidth,
         unsortable: true,
-        value: (d) => d.keys ?? '',
-        render: (d) => <Keys keys={d.keys?.split(' ') ?? []} />,
+        value: (d) => d.keys ?? d.businessId?.value ?? '',
+        render: (d) =>
+          !d.keys && d.businessId ? <IdLabel id={d.businessId} /> : <Keys keys={d.keys?.split(' ') ?? []} />,
       },
       { id: 'attempts', label: w.attempts, width: 84, right: true, unsortable: true, value: (d) => d.attempts },
       {

@@ -5,13 +5,21 @@ import type { Explanation } from '../../api/types'
 import { copy, showToast } from '../../app/toast'
 import { useT } from '../../i18n'
 
-export function ExplainButton({ what, kind }: { what: string; kind: 'message' | 'key' | 'group' }) {
+export function ExplainButton({
+  what,
+  kind,
+  field,
+}: {
+  what: string
+  field?: string
+  kind: 'message' | 'key' | 'group'
+}) {
   const t = useT()
   const [busy, setBusy] = useState(false)
   const run = async () => {
     setBusy(true)
     try {
-      const e = await get<Explanation>('/explain', { what, kind })
+      const e = await get<Explanation>('/explain', { what, kind, field })
       await copy(e.text, t.keyTimeline.explained)
     } catch (error) {
       showToast(String(error instanceof Error ? error.message : error))

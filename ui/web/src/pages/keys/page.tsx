@@ -5,13 +5,14 @@ import type { ReactNode } from 'react'
 import { get } from '../../api/client'
 import type { KeyTimeline, MessageLifecycle } from '../../api/types'
 import { usePollInterval, useNow } from '../../app/live'
-import { useRange } from '../../app/url'
+import { useRange, useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
 import { resolve } from '../../lib/range'
 import { PageActions } from '../../components/actions'
 import { StatusMessage, Loaded } from '../../components/states'
 import { FindingList } from '../../components/findings'
+import { Unindexed } from '../../components/id-lookup'
 import { SimilarKeys } from '../../components/similar-keys'
 import { CopyButton } from '../../components/inline'
 import { ResendButton } from '../message/actions'
@@ -22,6 +23,7 @@ import { RowPanel } from '../waterfall/panel'
 import { useStory } from '../waterfall/story'
 import { Waterfall } from '../waterfall/waterfall'
 import { ExplainButton } from './explain'
+import { Fields } from './fields'
 
 type Kind = 'key' | 'trace'
 
@@ -38,7 +40,8 @@ export function TracePage(): ReactNode {
 function JourneyPage({ kind, name }: { kind: Kind; name: string }): ReactNode {
   const { range } = useRange()
   const { to } = resolve(range, useNow(15_000))
-  const params = { to: Math.ceil(to / 60_000) * 60_000_000, lifecycles: 1 }
+  const [{ field }] = useUrl()
+  const params = { field: kind === 'key' ? field : undefined, to: Math.ceil(to / 60_000) * 60_000_000, lifecycles: 1 }
   const query = useQuery({
     queryKey: [kind, name, params],
     placeholderData: keepPreviousData,
@@ -50,6 +53,9 @@ function JourneyPage({ kind, name }: { kind: Kind; name: string }): ReactNode {
 
 const noLifecycles: MessageLifecycle[] = []
 
+/** Reports whether unrelated messages share the value, so that they have no common outcome. */
+const isShared = (j: KeyTimeline): boolean => j.summary.code === 'shared'
+
 function Journey({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): ReactNode {
   const t = useT()
   const w = t.keyTimeline
@@ -59,13 +65,16 @@ function Journey({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): Re
     <ResendButton lifecycle={urgent.lifecycle} group={urgent.verdict.group} />
   )
   const explainsAbsence = j.lifecycles?.find((m) => noVerdictsText(m, t) !== t.lifecycle.noVerdicts)
-  const explain = kind === 'key' && <ExplainButton what={j.key} kind="key" />
+  const [{ field }] = useUrl()
+  const explain = kind === 'key' && <ExplainButton what={j.key} kind="key" field={field} />
+  const onlyIds = j.stops.length > 0 && j.stops.every((s) => s.field)
+  const title = onlyIds ? t.idLookup.title(j.key) : w.title[kind](j.key)
   return (
     <div className="split">
       <div className="grow wf-page">
         <div className="head wf-head">
-          <h1 title={j.key} aria-label={w.title[kind](j.key)}>
-            <MiddleCut text={w.title[kind](j.key)} keptEnd={Math.min(16, j.key.length - 1) || 1} />
+          <h1 title={j.key} aria-label={title}>
+            <MiddleCut text={title} keptEnd={Math.min(16, j.key.length - 1) || 1} />
           </h1>
           <CopyButton text={j.key} label={kind === 'key' ? t.lifecycle.key : t.lifecycle.traceId} />
           {j.stops.length > 0 && (
@@ -75,15 +84,19 @@ function Journey({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): Re
           )}
           <PageActions primary={resend || explain}>{resend && explain}</PageActions>
         </div>
+        <Fields fields={j.fields} />
         <Absence kind={kind} journey={j} />
         {j.stops.length > 0 && (
           <>
-            <AnswerLine
-              answer={story.answer}
-              nobody={explainsAbsence ? noVerdictsText(explainsAbsence, t) : t.lifecycle.noVerdicts}
-            />
+            {!isShared(j) && (
+              <AnswerLine
+                answer={story.answer}
+                nobody={explainsAbsence ? noVerdictsText(explainsAbsence, t) : t.lifecycle.noVerdicts}
+              />
+            )}
             <Notes journey={j} />
             <Waterfall {...story} />
+            <Unindexed ranges={j.unindexed} value={j.key} />
           </>
         )}
         <RelatedFindings findings={j.findings} />
@@ -96,17 +109,25 @@ function Journey({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): Re
 function Absence({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): ReactNode {
   const t = useT()
   const w = t.keyTimeline
+  const [{ field }] = useUrl()
+  const onlyUnindexed = j.summary.code === 'not-indexed'
+  const none = field && kind === 'key' ? t.idLookup.noneInField(field) : w.none[kind]
   if (j.answer === 'failed' || j.answer === 'not-recorded')
     return (
-      <StatusMessage tone={j.answer === 'failed' ? 'bad' : 'none'} title={t.lifecycle.results[j.answer]}>
-        <p>{j.reason}</p>
+      <StatusMessage
+        tone={j.answer === 'failed' ? 'bad' : 'none'}
+        title={onlyUnindexed ? w.noneFound : t.lifecycle.results[j.answer]}
+      >
+        {!onlyUnindexed && <p>{j.reason}</p>}
+        <Unindexed ranges={j.unindexed} value={j.key} />
       </StatusMessage>
     )
   if (j.answer !== 'nothing') return null
   return (
-    <StatusMessage tone="none" title={j.reason ? w.noneFound : w.none[kind]}>
+    <StatusMessage tone="none" title={j.reason ? w.noneFound : none}>
       {j.reason && <p className="wf-summary">{j.reason}</p>}
       <p>{w.noneText[kind](new Date(j.fromMicros / 1000).toLocaleString())}</p>
+      <Unindexed ranges={j.unindexed} value={j.key} />
       {kind === 'key' && <SimilarKeys text={j.key} />}
     </StatusMessage>
   )
@@ -116,7 +137,7 @@ function Notes({ journey: j }: { journey: KeyTimeline }): ReactNode {
   const w = useT().keyTimeline
   // A message's row says if no group reads its topic.
   const notes = j.notes.filter((n) => n.code !== 'not-read').map((n) => n.text)
-  if (j.more) notes.push(w.more)
+  if (j.more && !isShared(j)) notes.push(w.more)
   if (notes.length === 0) return null
   return (
     <ul className="wf-notes warn" data-test="notes">

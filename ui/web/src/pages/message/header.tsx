@@ -6,6 +6,7 @@ import { useT } from '../../i18n'
 import { bytes, count, duration, shorten, truncateMiddle } from '../../lib/format'
 import { isPending, userTopic } from '../../lib/copies'
 import { copiesOf, type Model } from '../../lib/waterfall/model'
+import { IdLabel } from '../../components/id-lookup'
 import { CopyButton, AppLink, Id, Swatch, Time, TimeAge, TopicName } from '../../components/inline'
 
 type Props = { lifecycle: MessageLifecycle; model: Model }
@@ -13,6 +14,7 @@ type Props = { lifecycle: MessageLifecycle; model: Model }
 export function Header({ lifecycle, model, actions }: Props & { actions: ReactNode }): ReactNode {
   const t = useT()
   const m = copiesOf(lifecycle)[0]
+  const id = lifecycle.businessId
   return (
     <>
       <div className="life-head">
@@ -31,6 +33,13 @@ export function Header({ lifecycle, model, actions }: Props & { actions: ReactNo
       </div>
       <div className="life-facts">
         <Keys keys={m.keys} />
+        {id && (
+          <span data-test="business-id">
+            <span className="dim">{id.field} </span>
+            <IdLabel id={id} />
+            {id.value && <CopyButton text={id.value} label={id.field} />}
+          </span>
+        )}
         <span>
           <span className="dim">{t.lifecycle.body}</span>{' '}
           <span title={`${count(m.bodyBytes)} B`}>{bytes(m.bodyBytes)}</span>

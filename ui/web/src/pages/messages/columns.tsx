@@ -67,7 +67,14 @@ export function useMessageColumns(withTopic = true): Column<Message>[] {
         grow: 1.4,
         unsortable: true,
         value: (m) => m.keys.join(' '),
-        render: (m) => <Keys keys={m.keys} />,
+        render: (m) =>
+          m.matchedField ? (
+            <span className="cut" title={[m.matchedField, ...m.keys].join('\n')}>
+              <span className="tag">{m.matchedField}</span> <span className="mono">{m.keys.join(' ')}</span>
+            </span>
+          ) : (
+            <Keys keys={m.keys} />
+          ),
       },
       {
         id: 'size',

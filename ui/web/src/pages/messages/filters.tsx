@@ -9,6 +9,7 @@ export const filterNames = [
   'topic',
   'tag',
   'key',
+  'field',
   'trace',
   'producerGroup',
   'client',
@@ -24,7 +25,7 @@ export function Filters({ primary }: { primary?: FilterName }) {
   const [params, set] = useUrl()
   const [adding, setAdding] = useState<FilterName | undefined>()
   const shown = filterNames.filter((f) => params[f] && f !== primary)
-  const unused = filterNames.filter((f) => !params[f] && f !== primary)
+  const unused = filterNames.filter((f) => !params[f] && f !== primary && (f !== 'field' || params.key))
   return (
     <>
       {shown.map((f) => (

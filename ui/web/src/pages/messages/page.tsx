@@ -44,9 +44,22 @@ function queryOf(params: UrlParams, tab: Tab): Params | undefined {
 
 /** Returns the replay selection that matches a search. */
 function selectionOf(params: UrlParams, tab: Tab): ReplaySelection {
-  const { topic, tag, key, trace, producerGroup, client, group, state, error } = params
+  const { topic, tag, key, field, trace, producerGroup, client, group, state, error } = params
   const id = tab === 'id' ? params.id : undefined
-  return { by: 'stored', topic, id, tag, key, trace, producerGroup, client, deliveredTo: group, state, error }
+  return {
+    by: 'stored',
+    topic,
+    id,
+    tag,
+    key,
+    keyField: field,
+    trace,
+    producerGroup,
+    client,
+    deliveredTo: group,
+    state,
+    error,
+  }
 }
 
 export function useOpenMessage() {
@@ -95,7 +108,7 @@ export function MessagesPage() {
   ]
   const followed = (tab === 'key' || tab === 'trace') && params[tab]
   const timeline = followed && (
-    <AppLink to={`/${tab}s/$${tab}`} params={{ [tab]: followed }} className="act">
+    <AppLink to={`/${tab}s/$${tab}`} params={{ [tab]: followed }} search={{ field: params.field }} className="act">
       {t.keyTimeline.open}
     </AppLink>
   )

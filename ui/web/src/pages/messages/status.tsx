@@ -11,6 +11,7 @@ import { bytes, count, duration } from '../../lib/format'
 import { lengthOf } from '../../lib/range'
 import { clockMicros } from '../../lib/time'
 import { StatusMessage, ErrorState } from '../../components/states'
+import { Unindexed } from '../../components/id-lookup'
 import { filterNames } from './filters'
 import type { SearchState } from './stream'
 import { AppLink } from '../../components/inline'
@@ -69,6 +70,9 @@ export function Summary({
       {!running && <ScanStats search={search} />}
       {hidden > 0 && <span className="dim">{t.messages.hidden(count(hidden))}</span>}
       {search.done?.answer === 'found' && search.done.reason && <span className="warn">! {search.done.reason}</span>}
+      {search.done?.answer === 'found' && search.done.unindexed?.some((r) => r.reason === 'unscanned') && (
+        <span className="warn">! {t.idLookup.partly}</span>
+      )}
       {!running && lag > maxTrailLagMicros && <span className="warn">! {t.messages.trailBehind(duration(lag))}</span>}
       <span className="grow" />
       <span className="dim">{t.messages.browsing}</span>
@@ -130,6 +134,7 @@ export function NoRows({ search, refresh, retrying }: { search: SearchState; ref
               : ''}
       </p>
       {!failed && d?.reason && <p>{d.reason}</p>}
+      <Unindexed ranges={d?.unindexed} value={params.key} />
       {!failed && params.key && (
         <p>
           {t.messages.exactKey}{' '}

@@ -38,7 +38,10 @@ type Props = Omit<TableProps<MessageRow>, 'columns' | 'rowKey'> & { search: Sear
 export function MessageTable({ search, withTopic, ...table }: Props): ReactNode {
   const { rows } = table
   const [{ cols }] = useUrl()
-  const keysWidth = useMemo(() => monoWidth(rows.map((m) => m.keys.join(' '))), [rows])
+  const keysWidth = useMemo(
+    () => monoWidth(rows.map((m) => (m.matchedField ? `${m.matchedField}   ` : '') + m.keys.join(' '))),
+    [rows],
+  )
   const columns = useColumns(withTopic, keysWidth)
   const [inView, setInView] = useState<RowRange>()
   const complete = search.state !== 'running' || !search.fresh

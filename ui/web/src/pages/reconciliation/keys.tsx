@@ -7,6 +7,7 @@ import { Canceled, useJob } from '../../api/jobs'
 import { exportKeys, lookUpKeys, type KeyFate, type KeyFates, type KeyList, type Pair } from '../../api/reconciliation'
 import { download } from '../../app/toast'
 import { useRange } from '../../app/url'
+import { Unindexed } from '../../components/id-lookup'
 import type { Column } from '../../components/column'
 import { InlineError } from '../../components/dialog'
 import { FileProblem } from '../../components/file-choice'
@@ -20,18 +21,25 @@ import { useOpenMessage } from '../messages/page'
 import { ExportMenu, toneOf, Totals } from './totals'
 
 export function KeysTab({ pair }: { pair: Pair }) {
-  const w = useT().reconciliation
+  const t = useT()
+  const w = t.reconciliation
   const { range } = useRange()
   const [text, setText] = useState('')
   const [file, setFile] = useState<File>()
   const [column, setColumn] = useState('')
+  const [field, setField] = useState('')
   const [options, setOptions] = useState<FileOptions>({})
   const workbook = !!file?.name.toLowerCase().endsWith('.xlsx')
   const source = file ?? new Blob([text])
   const job = useJob()
   const lookup = useMutation({
     mutationFn: async (chosen: FileOptions) => {
-      const list: KeyList = { file: await toBase64(source), column, ...(file ? chosen : { encoding: 'utf-8' }) }
+      const list: KeyList = {
+        file: await toBase64(source),
+        column,
+        field: field || undefined,
+        ...(file ? chosen : { encoding: 'utf-8' }),
+      }
       return { list, result: await lookUpKeys(job, { ...pair, ...micros(range) }, list) }
     },
   })
@@ -86,6 +94,16 @@ export function KeysTab({ pair }: { pair: Pair }) {
             value={column}
             placeholder={w.detected}
             onChange={(e) => setColumn(e.target.value)}
+          />
+        </label>
+        <label className="field">
+          <span>{t.idLookup.field}</span>
+          <input
+            className="input"
+            value={field}
+            placeholder={w.detected}
+            onChange={(e) => setField(e.target.value)}
+            data-test="field"
           />
         </label>
         <div className="row">
@@ -177,12 +195,15 @@ function Fates({ pair, list, result }: { pair: Pair; list: KeyList; result: KeyF
         <span className="dim grow">
           <Time ms={result.fromMicros / 1000} /> – <Time ms={result.toMicros / 1000} />
           {result.column && ` · ${w.readColumn(result.column)}`}
+          {result.field && ` · ${t.idLookup.byField(result.field)}`}
+          {result.otherFields && ` · ${t.idLookup.otherFields} ${result.otherFields.join(', ')}`}
           {result.duplicates > 0 && ` · ${w.duplicates(count(result.duplicates))}`}
           {result.ignoredRows.length > 0 && ` · ${w.ignored(result.ignoredRows.join(', '))}`}
         </span>
         <InlineError error={save.error} />
         <ExportMenu label={w.exportAll} onClick={save.mutate} />
       </div>
+      <Unindexed ranges={result.unindexed} value={result.fates.find((f) => f.reason === 'not-indexed')?.key} />
       <Totals
         rows={result.totals.filter((r) => r.messages > 0)}
         heading={w.tabs.keys}

@@ -12,6 +12,7 @@ import {
 } from '../../api/reconciliation'
 import { copy } from '../../app/toast'
 import { useRange, useUrl } from '../../app/url'
+import { IdLabel } from '../../components/id-lookup'
 import type { Column } from '../../components/column'
 import { AppLink, Time } from '../../components/inline'
 import { JobBar } from '../../components/job'
@@ -132,18 +133,21 @@ function RowMessages({ selection, label }: { selection: Period & { row: string; 
         label: t.messages.columns.keys,
         width: 180,
         grow: 1,
-        value: (m) => m.keys.join(' '),
-        render: (m) => (
-          <span className="cut mono">
-            {m.keys.map((key) => (
-              <span key={key}>
-                <AppLink to="/keys/$key" params={{ key }}>
-                  {key}
-                </AppLink>{' '}
-              </span>
-            ))}
-          </span>
-        ),
+        value: (m) => m.businessId?.value ?? m.keys.join(' '),
+        render: (m) =>
+          m.businessId ? (
+            <IdLabel id={m.businessId} />
+          ) : (
+            <span className="cut mono">
+              {m.keys.map((key) => (
+                <span key={key}>
+                  <AppLink to="/keys/$key" params={{ key }}>
+                    {key}
+                  </AppLink>{' '}
+                </span>
+              ))}
+            </span>
+          ),
       },
       { id: 'reason', label: w.why, width: 200, value: (m) => w.reasons[m.reason] ?? m.reason },
       { id: 'times', label: w.times, width: 130, right: true, value: (m) => m.times },

@@ -7,7 +7,8 @@ import { count, duration } from '../../lib/format'
 import { handled, skipped } from './outcomes'
 
 export function Preview({ group, preview }: { group: string; preview: ReplayPreview }): ReactNode {
-  const w = useT().replays
+  const t = useT()
+  const w = t.replays
   const { counts, selected, request } = preview
   const unchecked = selected - handled(counts)
   const examples = (outcome: 'ready' | 'missing'): ReactNode => {
@@ -20,9 +21,12 @@ export function Preview({ group, preview }: { group: string; preview: ReplayPrev
             {rows.map((m, i) => (
               <li key={i} className="mono" style={{ overflowWrap: 'anywhere' }}>
                 <AppLink to="/messages/$id" params={{ id: m.id }}>
-                  {m.keys.join(' ') || m.id}
+                  {m.keys.join(' ') || m.businessId?.value || m.id}
                 </AppLink>{' '}
-                <span className="dim">{m.topic}</span>
+                <span className="dim">
+                  {m.topic}
+                  {m.businessId?.missing && ` · ${t.idLookup.missing[m.businessId.missing]}`}
+                </span>
               </li>
             ))}
           </ul>
@@ -39,6 +43,9 @@ export function Preview({ group, preview }: { group: string; preview: ReplayPrev
           !preview.warnings.includes('paused') &&
           w.takes(duration(Math.max(1, (counts.replayed + unchecked) / (request.rate ?? 1)) * 1e6))}
       </p>
+      {request.selection.keyField && !request.selection.key && (
+        <p>{t.idLookup.selectedBy(request.selection.keyField)}</p>
+      )}
       {skipped(counts, w).map((text) => (
         <p key={text}>{text}</p>
       ))}

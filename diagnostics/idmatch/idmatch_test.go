@@ -1,0 +1,67 @@
+package idmatch
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+func TestLeading(t *testing.T) {
+	for _, c := range []struct {
+		value        string
+		fields, want []string
+	}{
+		{"1042", []string{"userId", "order_no", "", "orderSn"}, []string{"", "orderSn", "order_no"}},
+		{"1042", []string{"userId", "id"}, []string{"id"}},
+		{"1042", []string{"userId", "buyer.id", "buyer_id"}, []string{"buyer.id", "buyer_id"}},
+		{"1874120012345678901", []string{"refId", "orderSn"}, []string{"orderSn", "refId"}},
+	} {
+		if got := Leading(c.value, c.fields); !slices.Equal(got, c.want) {
+			t.Errorf("Leading(%q, %q) = %q, want %q", c.value, c.fields, got, c.want)
+		}
+	}
+}
+
+func TestChoose(t *testing.T) {
+	for _, c := range []struct {
+		value, name string
+		matches     []Match
+		want        []string // nil if the value is ambiguous
+	}{
+		{"1042", "", []Match{{"a", "orderSn"}, {"b", "order.id"}}, []string{"order.id", "orderSn"}},
+		{"1042", "", []Match{{"a", "orderSn"}, {"b", "paymentId"}}, nil},
+		{"1042", "", []Match{{"a", "orderSn"}, {"a", "userId"}}, nil},
+		{"1042", "", []Match{{"a", "userId"}}, nil},
+		{"1042", "", []Match{{"a", "(body)"}}, []string{"(body)"}},
+		{"1042", "USER_ID", []Match{{"a", "orderSn"}, {"a", "buyer.userId"}}, []string{"buyer.userId"}},
+		{"SO-771042", "", []Match{{"a", "orderSn"}, {"b", "outTradeNo"}}, []string{"orderSn", "outTradeNo"}},
+		{"SO-771042", "", []Match{{"a", "orderId"}, {"a", "parentOrderId"}}, nil},
+	} {
+		got, err := Choose(c.value, c.name, c.matches)
+		if _, ambiguous := errors.AsType[*AmbiguousError](err); !slices.Equal(got, c.want) || ambiguous != (c.want == nil) {
+			t.Errorf("Choose(%q, %q, %v) = %q, %v; want %q", c.value, c.name, c.matches, got, err, c.want)
+		}
+	}
+}
+
+func TestDescribeEndsWithACommand(t *testing.T) {
+	var ranges []trail.UnindexedRange
+	for _, reason := range reasons {
+		ranges = append(ranges, trail.UnindexedRange{Topic: "t-" + string(reason), Reason: reason, FromMicros: 1e6, ToMicros: 2e6})
+	}
+	const want = `contrail message grep --from 1970-01-01T00:00:01Z t-unscanned -- '-it'\''s'`
+	for _, l := range []catalog.Locale{{}, {Chinese: true}} {
+		got := Describe(l, "-it's", ranges)
+		if len(got) != len(reasons)+1 || slices.Contains(got, "") || !strings.HasSuffix(got[len(reasons)], want) {
+			t.Errorf("got %q, want a sentence for each reason and then %s", got, want)
+		}
+	}
+	if got := ScanCommand("7", []trail.UnindexedRange{{Topic: "t", Reason: businessid.Hidden}}); got != "" {
+		t.Errorf("got %q, but a scan cannot search masked fields", got)
+	}
+}

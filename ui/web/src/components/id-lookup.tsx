@@ -1,0 +1,63 @@
+// The parts of pages that show a business ID, or say where IDs could not be searched.
+import type { ReactNode } from 'react'
+import type { ShownId, UnindexedRange } from '../api/types'
+import { useT } from '../i18n'
+import { count } from '../lib/format'
+import { toUrl } from '../lib/range'
+import { AppLink, Time } from './inline'
+
+/** The business ID that a list shows in place of a message's keys. */
+export function IdLabel({ id }: { id: ShownId }): ReactNode {
+  const w = useT().idLookup
+  if (id.missing)
+    return (
+      <span className="dim cut" title={w.missingHint[id.missing]}>
+        {w.missing[id.missing] ?? id.missing}
+      </span>
+    )
+  return (
+    <AppLink to="/keys/$key" params={{ key: id.value }} className="cut mono" title={`${id.field} ${id.value}`}>
+      {id.value}
+    </AppLink>
+  )
+}
+
+const maxRanges = 5
+
+/** Lists the messages in which a value could not be searched as a business ID, with links that scan their bodies. */
+export function Unindexed({ ranges, value }: { ranges?: UnindexedRange[]; value?: string }): ReactNode {
+  const w = useT().idLookup
+  if (!ranges?.length) return null
+  return (
+    <div className="unindexed" data-test="unindexed">
+      <span className="dim">{w.unindexed}</span>
+      <ul>
+        {ranges.slice(0, maxRanges).map((r) => (
+          <li key={`${r.topic} ${r.reason}`}>
+            {r.topic || w.everyTopic}{' '}
+            <span className="dim">
+              · {w.reasons[r.reason] ?? r.reason}
+              {r.reason === 'unscanned' && (
+                <>
+                  {' '}
+                  · {w.until} <Time ms={r.toMicros / 1000} />
+                </>
+              )}
+            </span>{' '}
+            {r.topic && r.reason !== 'hidden' && (
+              <AppLink to="/topics/$topic/search" params={{ topic: r.topic }} search={scanOf(r, value)}>
+                {w.scan}
+              </AppLink>
+            )}
+          </li>
+        ))}
+        {ranges.length > maxRanges && <li className="dim">{w.moreTopics(count(ranges.length - maxRanges))}</li>}
+      </ul>
+    </div>
+  )
+}
+
+function scanOf(r: UnindexedRange, text?: string): Record<string, string | undefined> {
+  const second = (micros: number): number => Math.floor(micros / 1e6) * 1000
+  return { last: undefined, ...toUrl({ from: second(r.fromMicros), to: second(r.toMicros) + 1000 }), text }
+}

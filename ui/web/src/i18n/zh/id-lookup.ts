@@ -1,0 +1,35 @@
+import type { idLookup as en } from '../en/id-lookup'
+
+export const idLookup: typeof en = {
+  title: (value) => `业务 ID ${value}`,
+  field: '字段',
+  fieldHint: 'ID 字段，如 orderSn',
+  matched: '匹配字段',
+  keys: '消息 Key',
+  messages: (n) => `${n} 条消息`,
+  automatic: '最佳匹配',
+  noneInField: (field) => `没有消息的 ${field} 为该值`,
+  suggestion: (field, value) => `${field} 为 ${value}`,
+  byField: (field) => `按 ${field} 中的业务 ID 匹配`,
+  otherFields: '部分值也出现在',
+  selectedBy: (field) => `按 ${field} 中的业务 ID 选择。`,
+  missing: { expired: 'ID 已不可读取', unread: 'ID 未读取' },
+  missingHint: {
+    expired: '消息已从日志中删除，轨迹中只有业务 ID 的哈希值。',
+    unread: '未能及时从日志中读取该消息。',
+  },
+  unindexed: '以下消息的业务 ID 未参与搜索：',
+  partly: '该时间范围内部分消息没有记录业务 ID。',
+  everyTopic: '所有主题',
+  until: '截至',
+  reasons: {
+    unscanned: '记录时未索引业务 ID',
+    limited: '消息过大或 ID 过多',
+    hidden: '已脱敏的字段',
+    withheld: '形似手机号、卡号或证件号的值',
+    off: '已关闭业务 ID 索引',
+    unreadable: '消息体是二进制或自由文本',
+  },
+  scan: '扫描消息体',
+  moreTopics: (n) => `另有 ${n} 项`,
+}
