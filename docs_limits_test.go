@@ -361,6 +361,9 @@ var limits = []struct {
 		{"Fields that a topic names", "broker/state/message/businessid.MaxRuleFields", plain},
 		{"Changes of a topic's fields or schema by which the trail may lag; older messages are not indexed", "broker/state/message/businessid.MaxChanges", plain},
 		{"Field names and types of a Protobuf schema that the index uses; the most deeply nested are left out", "broker/state/message/businessid.MaxLayoutBytes", inBytes},
+		{"Messages with one ID in a filter of dead letters, scheduled messages or a comparison", "ui/server/call.maxResolved", plain},
+		{"Time for which a page of a list reads IDs from the log", "ui/server/call.PageLabelTime", plain},
+		{"Time for which an export does", "ui/server/call.ExportLabelTime", plain},
 	}},
 	{"API of each node", []limit{
 		{"Concurrent requests", "ui/server/call.MaxRequests", plain},

@@ -81,7 +81,7 @@ var details = map[string][]string{
 			"not work.",
 	},
 	"explain": {
-		"For a key or a trace ID, the command searches the whole trail, or from --from to --to, and shows the state of the " +
+		"For a key, a business ID or a trace ID, the command searches the whole trail, or from --from to --to, and shows the state of the " +
 			"newest 25 messages in each consumer group.",
 		"For a topic that does not exist, it shows which clients have requested its route, and the nearest existing name.",
 		"A terminal gets the answer, the next step and a table, in local time. A pipe or a file gets the text of --details, " +

@@ -11,12 +11,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Reasons that only business IDs have.
-const (
-	NotIndexed = "not-indexed" // Unknown: no indexed message has the value, but the period has messages whose IDs are not indexed
-	HiddenID   = "hidden-id"   // Unknown: no visible field has the value, but a masked one may
-)
-
 // A ListMatch says how a list of values was matched.
 type ListMatch struct {
 	Field       string   // of the business IDs; empty if only keys have matched

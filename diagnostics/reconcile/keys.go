@@ -28,6 +28,8 @@ const (
 	Scheduled   = "scheduled"    // Not sent: a scheduled message has not reached the topic, or was canceled
 	Uncommitted = "uncommitted"  // Not sent: a transaction is open, was rolled back or was discarded
 	NotFound    = "not-found"    // Unknown: the trail has no message with the key, but has a gap
+	NotIndexed  = "not-indexed"  // Unknown: no indexed message has the value, but the period has messages whose business IDs are not indexed
+	HiddenID    = "hidden-id"    // Unknown: no visible field has the value, but a masked one may
 )
 
 const (

@@ -139,7 +139,25 @@ func (w *Shell) readQueue(g *inspect.BrokerGroup, group string, offset int64, li
 	if err == nil && w.View.Team() {
 		err = w.dropHidden(g, group, &page)
 	}
+	if err == nil {
+		w.addBusinessIDs(g, group, page.Letters)
+	}
 	return page, err
+}
+
+// addBusinessIDs adds the IDs of the dead letters without keys, which only the console knows. The list is useful without them, so
+// a console that is off or unreachable is no error.
+func (w *Shell) addBusinessIDs(g *inspect.BrokerGroup, group string, letters []inspect.DeadLetter) {
+	if !slices.ContainsFunc(letters, func(d inspect.DeadLetter) bool { return d.Keys == "" }) {
+		return
+	}
+	first, last := letters[0].Offset, letters[len(letters)-1].Offset
+	page, _ := w.readFromConsole(g, group, first, int(last-first+1))
+	for _, shown := range page.Letters {
+		if i := slices.IndexFunc(letters, func(d inspect.DeadLetter) bool { return d.Offset == shown.Offset }); i >= 0 {
+			letters[i].BusinessID = shown.BusinessID
+		}
+	}
 }
 
 func (w *Shell) readFromConsole(g *inspect.BrokerGroup, group string, offset int64, limit int) (page api.DeadLetterQueue, err error) {

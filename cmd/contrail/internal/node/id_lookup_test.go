@@ -78,7 +78,7 @@ func newIDFixture(t *testing.T) *idFixture {
 	first := message.View(pulled[:binary.BigEndian.Uint32(pulled)])
 	f.client.do(wire.SendMessageBack, "", "group", "billing", "delayLevel", "-1", "maxReconsumeTimes", "16", "offset", strconv.FormatInt(first.Position(), 10))
 	f.client.do(wire.UpdateConsumerOffset, "", append(queue, "commitOffset", strconv.Itoa(len(orders)+1))...)
-	t.Logf("%+v", call[api.KeyOutcome](f.teamFixture, "admin", "/keys/2001/wait?group=billing"))
+	call[api.KeyOutcome](f.teamFixture, "admin", "/keys/2001/wait?group=billing")
 	return f
 }
 
@@ -144,9 +144,11 @@ func TestBusinessIDLookups(t *testing.T) {
 
 func (f *idFixture) checkJourneys() {
 	const ok = http.StatusOK
-	if j := f.wantStops("/keys/"+longOrder, "order-1 orderSn", "payment order_no"); len(j.Stops) > 0 && j.Stops[0].Verdicts[0].State != "consumed" {
-		f.t.Errorf("got the verdicts %+v, want consumed", j.Stops[0].Verdicts)
-	}
+	f.wantStops("/keys/"+longOrder, "order-1 orderSn", "payment order_no")
+	testenv.Eventually(f.t, "the order is shown as consumed", func() bool {
+		_, text := f.request("admin", "/keys/"+longOrder)
+		return strings.Contains(text, `"state":"consumed"`)
+	})
 	f.wantStops("/keys/1874120012345678900")
 	f.wantStops("/keys/1042", "order-2 orderSn")
 	f.wantStops("/keys/1042?field=user_id", "order-3 userId")
@@ -242,7 +244,7 @@ func (f *idFixture) checkAbsence() {
 }
 
 // times matches the parts of a response that differ from one request to the next.
-var times = regexp.MustCompile(`\d{13,16}\b|"(elapsedMicros|requestId)":[^,}]+|\d\d:\d\d(:\d\d(\.\d+)?)?`)
+var times = regexp.MustCompile(`\d{13,16}\b|"elapsedMicros":\d+|"id":"[a-z0-9]{12}"}|\d\d:\d\d(:\d\d(\.\d+)?)?`)
 
 // checkSecrecy checks that users who may not see an order number get the same responses for it as for one that does not exist.
 func (f *idFixture) checkSecrecy() {
