@@ -34,7 +34,7 @@ func topicIDsCommand() *cobra.Command {
 	return connect.Ignores(ids, "lang")
 }
 
-// idGapTexts says why messages may have IDs that are not indexed, and what to do about it.
+// idGapTexts has the explanation and the next step for each reason why messages may lack IDs.
 var idGapTexts = map[businessid.State]string{
 	businessid.Unscanned:  "recorded by an earlier version, or while the index was off on the node; search them with contrail message grep",
 	businessid.Disabled:   "sent while idFields was off; search them with contrail message grep",

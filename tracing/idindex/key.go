@@ -1,5 +1,5 @@
-// Package idindex gives the trail what it needs to index business IDs: the cluster's hash key, and the rule that each topic
-// had at each position of the log.
+// Package idindex provides the two inputs of the trail's index of business IDs: the cluster's hash key, and the rule that
+// each topic had at each position of the log. Both come from the log. The only goroutine is the caller's, in Key.Run.
 package idindex
 
 import (

@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 )
 
-// Layout returns what a businessid.Scanner needs to find IDs in the bodies that s describes. It returns nil if s is nil or invalid.
+// Layout returns the form of s with which a businessid.Scanner finds IDs. It returns nil if s is nil or invalid.
 func (s *Schema) Layout() *businessid.Layout {
 	if s == nil || s.err != nil {
 		return nil

@@ -13,7 +13,7 @@ import (
 // and the log position of the entry that will store the new one. It may be called more than once, also by the shard's
 // loop, and must not block.
 //
-// The command gets an entry of its own, and nothing else is proposed until it is applied. The next update therefore sees its
+// The command gets a separate entry, and nothing else is proposed until it is applied. The next update therefore sees its
 // result, even if the caller has stopped waiting for it.
 func (s *Shard) UpdateSetting(ctx context.Context, name string, update func(old []byte, position int64) []byte) error {
 	bodyAt := func(position int64) []byte {

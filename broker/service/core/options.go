@@ -98,7 +98,7 @@ type Options struct {
 	Sealed func(began time.Time, segment uint64, err error)
 }
 
-// Layouts provides what the index of business IDs needs from the topics' Protobuf schemas.
+// Layouts provides the topics' Protobuf schemas in the form that the index of business IDs uses.
 type Layouts interface {
 	// Version returns a number that changes whenever a result of Of does.
 	Version() uint64

@@ -22,8 +22,8 @@ type Layout struct {
 // A Type is a Protobuf message type.
 type Type struct {
 	Fields []Field `json:"f,omitempty"` // sorted by number
-	// Inline is set if a message of this type stands for the value of its field, as a google.protobuf.StringValue does.
-	// Its fields have no names.
+	// Inline is set if a message of this type only wraps a value, as a google.protobuf.StringValue does.
+	// The names of its fields are not part of a path.
 	Inline bool `json:"inline,omitempty"`
 	// Omitted is set if the fields were left out to limit the size of the layout.
 	Omitted bool `json:"omitted,omitempty"`
@@ -38,7 +38,7 @@ type Field struct {
 	Type     int    `json:"t,omitempty"` // for KindMessage, and the type of the entries for KindMap
 }
 
-// A Kind says how a field is encoded. The names of the scalar kinds are those in a .proto file.
+// A Kind is a field's encoding. The names of the scalar kinds are those in a .proto file.
 type Kind string
 
 // Values of Kind, other than the scalar ones.

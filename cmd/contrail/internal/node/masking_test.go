@@ -65,6 +65,7 @@ func TestMasking(t *testing.T) {
 		t.Errorf("got the trial %+v, want 6 messages, 5 hidden bodies and no match for typo", trial)
 	}
 	f.addUser("viewer", `"omega"`, "Topic:omega-* All", "Group:omega-* All")
+	f.addUser("sender", `"omega"`, "Topic:omega-orders Pub")
 	f.checkMaskedResults()
 	f.checkMaskedNotifications()
 
@@ -143,6 +144,9 @@ func (f *teamFixture) checkMaskedResults() {
 		{"viewer", `/groups/omega-billing/replays/preview {"selection":{"fromMicros":1,"key":"omega-key-2"}}`, masked},
 		{"viewer", `/reconciliation/keys?topic=omega-orders&group=omega-billing {"keys":["omega-key-0"]}`, masked},
 		{"viewer", `/topics/omega-orders/schema {"delete":true}`, masked},
+		{"viewer", "/topics/omega-orders/ids", `"withIds":0,"fields":[]`},
+		{"omega-user", "/topics/omega-orders/ids?unmask=1", `"name":"(body)"`},
+		{"sender", "/topics/omega-orders/ids", `"status":403`},
 		{"viewer", "/messages/$json/raw?unmask=1", "you may not unmask"},
 		{"omega-user", "/messages/$json/raw", `"***"`},
 		{"omega-user", "/messages/$json/raw?unmask=1", "omega-field"},
