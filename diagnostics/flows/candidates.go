@@ -144,10 +144,13 @@ func (c *candidate) sharesTraces() bool {
 // mayBeChance reports whether the later step's keys look like an independent counter: numbers in order, with none left out. Two counters
 // have the same keys without being related.
 func (x *index) mayBeChance(c *candidate) bool {
-	return c.looksCounted(x.oneIn, func(key string) (int64, bool) {
-		n, err := strconv.ParseInt(key[len(strings.TrimRight(key, "0123456789")):], 10, 64)
-		return n, err == nil
-	})
+	return c.looksCounted(x.oneIn, numberIn)
+}
+
+// numberIn returns the number at the end of a key.
+func numberIn(key string) (int64, bool) {
+	n, err := strconv.ParseInt(key[len(strings.TrimRight(key, "0123456789")):], 10, 64)
+	return n, err == nil
 }
 
 // looksCounted is mayBeChance for a function that returns the number of each key, of which one in oneIn is sampled.

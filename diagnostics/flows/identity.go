@@ -43,10 +43,13 @@ func (p *profile) isKey() bool { return p.field == trail.KeyField }
 
 func (p *profile) reuse() float64 { return float64(p.occasions) / float64(max(p.visits, 1)) }
 
-// mayIdentify reports whether the values are not reused too often to identify cases. An order may have many updates.
+// isReused reports whether the values come back too often to identify cases. An order may have many updates.
+func (p *profile) isReused() bool { return p.reuse() >= reusedFrom && !p.isOrder }
+
+// mayIdentify reports whether the column can be part of an identity. Reused keys are left to the sample of keys.
 func (p *profile) mayIdentify() bool {
 	isConstant := 2*p.occurrences >= maxRepeats*p.visits
-	return !isConstant && (p.reuse() < reusedFrom || p.isOrder)
+	return !isConstant && !(p.isKey() && p.isReused())
 }
 
 // conflictsWith reports whether messages have different values in both columns, which therefore identify different things.
@@ -73,7 +76,7 @@ func (p *profile) yieldsTo(other *profile) bool {
 		return other.isOrder || other.isShared
 	}
 	isCoarser := p.reuse() > 1.1*other.reuse() && p.occasions-p.visits >= minKeys
-	return isCoarser && (other.isOrder || other.isShared && !other.isKey() && !endsWithAny(other.stem, eventWords))
+	return isCoarser && (other.isOrder || other.isShared && !endsWithAny(other.stem, eventWords))
 }
 
 func compareColumns(a, b *profile) int {
@@ -149,17 +152,17 @@ func (c *census) addKeys(m *trail.Message, familyOf func(string) family) {
 	}
 }
 
-// countValues sets the totals of the columns that are keys, or of those that are not.
-func (c *census) countValues(keys bool) {
+// countValues sets the totals of the columns.
+func (c *census) countValues() {
+	for _, p := range c.profiles {
+		p.values, p.visits, p.acrossTags, p.occasions = 0, 0, 0, 0
+	}
 	for _, all := range c.byValue {
 		slices.SortFunc(all, func(a, b occurrence) int {
 			return cmp.Or(compareColumns(a.profile, b.profile), cmp.Compare(a.tag, b.tag), cmp.Compare(a.atMicros, b.atMicros))
 		})
 		var last occurrence
 		for _, o := range all {
-			if o.isKey() != keys {
-				continue
-			}
 			isNewValue := o.profile != last.profile
 			isNewVisit := isNewValue || o.tag != last.tag
 			o.values += order(isNewValue)
@@ -190,18 +193,26 @@ type overlap struct {
 	shared int
 }
 
-// doubt is 0 if the names agree, 1 if one of them says nothing, and 2 if they name different things.
-func (o *overlap) doubt() int {
+func (o overlap) linksAnID() bool { return o.shared >= minKeys && !(o.a.isKey() && o.b.isKey()) }
+
+// Values of overlap.doubt.
+const (
+	namesAgree = iota
+	namesSayNothing
+	namesDiffer
+)
+
+func (o overlap) doubt() int {
 	switch {
 	case o.a == o.b || o.a.isKey() && o.b.isKey() || namedAlike(o.a.stem, o.b.stem):
-		return 0
+		return namesAgree
 	case isNeutral(o.a.stem) || isNeutral(o.b.stem):
-		return 1
+		return namesSayNothing
 	}
-	return 2
+	return namesDiffer
 }
 
-// overlaps returns the columns that share enough values, the most credible first.
+// overlaps returns the columns that share enough values.
 func (c *census) overlaps() (all []overlap) {
 	shared := map[[2]*profile]int{}
 	var columns []*profile
@@ -232,16 +243,30 @@ func (c *census) overlaps() (all []overlap) {
 			all = append(all, overlap{a, b, n})
 		}
 	}
-	if slices.ContainsFunc(all, func(o overlap) bool { return !o.a.isKey() || !o.b.isKey() }) {
-		c.markSmallNumbers()
-	}
+	return all
+}
+
+// credible returns the overlaps that are unlikely to be chance, the most credible first.
+func (c *census) credible(all []overlap) []overlap {
+	c.markSmallNumbers()
 	all = slices.DeleteFunc(all, func(o overlap) bool {
-		return (o.a.isSmall || o.b.isSmall) && (o.doubt() == 2 || o.doubt() == 1 && o.shared < minKeys)
+		return (o.a.isSmall || o.b.isSmall) && (o.doubt() == namesDiffer || o.doubt() == namesSayNothing && o.shared < minKeys)
 	})
 	slices.SortFunc(all, func(x, y overlap) int {
 		return cmp.Or(x.doubt()-y.doubt(), y.shared-x.shared, compareColumns(x.a, y.a), compareColumns(x.b, y.b))
 	})
 	return all
+}
+
+// mayHaveCases reports whether any business ID is worth comparing with all keys. The ID of a user or a product is not, unless
+// several steps have it.
+func (c *census) mayHaveCases() bool {
+	for _, p := range c.profiles {
+		if !p.isParty && p.mayIdentify() {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.overlaps(), overlap.linksAnID)
 }
 
 // An identity is a set of columns that identify the same cases, such as orderSn in one topic and the key in another.
@@ -313,8 +338,12 @@ func (c *census) withoutParties(all []overlap) []overlap {
 
 // identities returns the identities that keys alone cannot follow, the best first.
 func (c *census) identities() []*identity {
+	overlaps := c.overlaps()
+	if !slices.ContainsFunc(overlaps, overlap.linksAnID) {
+		return nil
+	}
 	identityOf := map[*profile]*identity{}
-	for _, o := range c.withoutParties(c.overlaps()) {
+	for _, o := range c.withoutParties(c.credible(overlaps)) {
 		a := cmp.Or(identityOf[o.a], &identity{columns: []*profile{o.a}})
 		identityOf[o.a] = a
 		b := cmp.Or(identityOf[o.b], &identity{columns: []*profile{o.b}})
@@ -344,7 +373,7 @@ func (c *census) identities() []*identity {
 		}
 		slices.SortFunc(id.columns, compareColumns)
 		id.needsEvidence = !id.isOrder() && id.has(func(p *profile) bool {
-			return p.isParty || slices.ContainsFunc(slices.Collect(maps.Keys(p.beside)), func(other *profile) bool { return other.isOrder && other.isShared })
+			return p.isParty || p.isReused() || slices.ContainsFunc(slices.Collect(maps.Keys(p.beside)), func(other *profile) bool { return other.isOrder && other.isShared })
 		})
 		useful = append(useful, id)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -25,32 +26,33 @@ func (s *Survey) findIdentities(ctx context.Context, windows []Period) (*census,
 			return nil, err
 		}
 	}
-	c.countValues(false)
-	hasCandidate := false
+	c.countValues()
 	for _, p := range c.profiles {
-		hasCandidate = hasCandidate || p.mayIdentify()
 		if most := s.distinctIDs[p.topic]; p.values > 0 && (most == nil || p.values > most.values) {
 			s.distinctIDs[p.topic] = p
 		}
 	}
-	if !hasCandidate && len(s.q.Known) == 0 {
+	if len(c.profiles) == 0 && len(s.q.Known) == 0 {
 		return c, nil
 	}
-	keyed := map[string]bool{}
+	mayHaveCases := len(s.q.Known) > 0 || c.mayHaveCases()
+	sparse := map[string]bool{} // the topics of which the sample has only some keys
 	for _, m := range s.messages {
-		if len(m.Keys) > 0 {
-			keyed[m.Topic] = true
+		if s.oneIn[m.Topic] == 1 {
+			c.addKeys(&m.Message, s.familyOf)
+		} else if len(m.Keys) > 0 {
+			sparse[m.Topic] = true
 		}
 	}
-	for i := 0; i < len(windows) && len(keyed) > 0; i++ {
-		err := s.source.ScanKeys(ctx, windows[i].FromMicros, windows[i].ToMicros, slices.Sorted(maps.Keys(keyed)), func(m *trail.Message) {
-			c.addKeys(m, s.familyOf)
-		})
-		if err != nil {
-			return nil, err
+	if len(sparse) > 0 && mayHaveCases {
+		for _, w := range windows {
+			err := s.source.ScanKeys(ctx, w.FromMicros, w.ToMicros, slices.Sorted(maps.Keys(sparse)), func(m *trail.Message) { c.addKeys(m, s.familyOf) })
+			if err != nil {
+				return nil, err
+			}
 		}
 	}
-	c.countValues(true)
+	c.countValues()
 	s.identities = c.identities()
 	return c, nil
 }
@@ -263,15 +265,25 @@ func (s *Survey) setFields(l *Link, id *identity) {
 func (s *Survey) identityMayBeChance(x *index, c *candidate) bool {
 	id := s.identities[c.identity-1]
 	if id.needsEvidence {
-		return true
+		return !c.isScheduledAtOnce()
 	}
-	namesAgree := id.has(func(a *profile) bool {
-		return a.topic == c.from.Topic && id.has(func(b *profile) bool { return b.topic == c.to.Topic && (&overlap{a: a, b: b}).doubt() == 0 })
-	})
+	if earlier, _ := id.in(c.from.Topic); len(idFields(earlier)) == 0 {
+		if later, _ := id.in(c.to.Topic); len(idFields(later)) == 0 {
+			return c.looksCounted(x.oneIn, c.numbersOfKeys(s.hasher))
+		}
+	}
+	doubt := namesDiffer
+	for _, a := range id.columns {
+		for _, b := range id.columns {
+			if a.topic == c.from.Topic && b.topic == c.to.Topic {
+				doubt = min(doubt, overlap{a: a, b: b}.doubt())
+			}
+		}
+	}
 	switch {
-	case id.isSmall() && !namesAgree:
+	case id.isSmall() && doubt != namesAgree:
 		return !c.sharesTraces()
-	case !id.isSmall() && (namesAgree || c.strength != noHolder):
+	case !id.isSmall() && (doubt != namesDiffer || c.strength != noHolder):
 		return false
 	}
 	// The values are unknown. If they come from a counter, they are in the order of the earlier step's messages.
@@ -284,6 +296,27 @@ func (s *Survey) identityMayBeChance(x *index, c *candidate) bool {
 		}
 	}
 	return c.looksCounted(1, func(key string) (int64, bool) { return ranks[key], true })
+}
+
+// numbersOfKeys returns the function that finds the number in a key from its name in an identity.
+func (c *candidate) numbersOfKeys(h *trail.IDHasher) func(text string) (int64, bool) {
+	keys := map[string]string{}
+	for _, p := range c.pairs {
+		for _, key := range p.earlier.values.keys {
+			keys[idName(c.family, h.Hash(key)).text] = key
+		}
+	}
+	return func(text string) (int64, bool) { return numberIn(keys[text]) }
+}
+
+// isScheduledAtOnce reports whether the later messages are scheduled as soon as the earlier ones are stored. Deliveries often cannot show
+// who has sent them, because that time comes from the producer's clock.
+func (c *candidate) isScheduledAtOnce() bool {
+	prompt := 0
+	for _, p := range c.pairs {
+		prompt += order(p.later.Timing == trail.TimingFired && max(p.delay(), -p.delay()) <= time.Second.Microseconds())
+	}
+	return float64(prompt) >= mostly*float64(len(c.pairs))
 }
 
 // shapes counts the messages of some topics by their ID fields.

@@ -158,6 +158,15 @@ func TestIdentities(t *testing.T) {
 			w.send("tickets", later+w.about(20*ms), fmt.Sprint("ticketId=", 1000+i))
 			w.send("notes", later+w.about(20*ms), fmt.Sprint("id=", 1000+i))
 		}, "a[orderId]>b[orderId]"},
+		{"a user's ID is the case of a sign-up", func(w *world, _ int, at, later int64, id string) {
+			w.send("a", at, "userId="+id, related)
+			w.send("b", later, "uid="+id)
+			w.send("logins", later+w.about(8*second), "userId="+id)
+		}, "a[userId]>b[uid]"},
+		{"an outbox that passes everything on in order", func(w *world, _ int, at, _ int64, id string) {
+			w.send("a", at, "bizId="+id)
+			w.send("b", at+8*second, "bizId="+id)
+		}, "a[bizId]>b[bizId]"},
 		{"keys that suffice", func(w *world, _ int, at, later int64, id string) {
 			trade := " tradeNo=" + w.uuid()
 			w.send("a", at, id+trade, "g")
