@@ -121,3 +121,35 @@ describe('flows page', () => {
       await page.getByText('Stopped keys of a flow').waitFor()
     }))
 })
+
+// Of 40 invoices without keys, the last 10 never reach vouchers. One more invoice has a body that cannot be indexed.
+describe('flows page with business IDs', () => {
+  const link = 'topic=invoices&next=vouchers'
+  const numberOf = (i) => `17900000000000${10000 + 37 * i}`
+  before(async () => {
+    await node.api('/definitions/apply', {
+      mode: 'create',
+      topics: ['invoices', 'vouchers'].map((name) => ({ name, queues: 1 })),
+    })
+    for (let i = 0; i < 40; i++) {
+      await node.api('/topics/invoices/send', { body: `{"orderSn":${numberOf(i)}}` })
+      if (i < 30) await node.api('/topics/vouchers/send', { body: `{"data":{"order_no":"${numberOf(i)}"}}` })
+    }
+    await node.api('/topics/invoices/send', { body: 'an invoice in free text' })
+    await until(node, '/flows?topic=invoices', ({ funnels }) => funnels[0]?.rows[1].missing === 10)
+  })
+
+  for (const [colorScheme, locale] of themes)
+    it(`names the fields, shows the values and offers the scan (${locale})`, () => {
+      const test = async (page) => {
+        await page.getByRole('link', { name: numberOf(39) }).waitFor()
+        assert.deepEqual(await control(page, 'id-field').allTextContents(), ['orderSn', 'data.order_no'])
+        const scan = control(page, 'stopped').locator('[data-note=unindexed-earlier] a')
+        assert.match(await scan.getAttribute('href'), /^\/topics\/invoices\/search/)
+        await settled(page)
+        assert.deepEqual([...(await axeViolations(page)), ...(await cutOff(page))], [])
+        await screenshot(page, `flows-ids-${colorScheme}`)
+      }
+      return visit(`/flows?${link}`, test, { colorScheme, locale })
+    })
+})

@@ -37,7 +37,7 @@ export function fieldsOf(r: UserRule, builtIn?: { perGroup: boolean; unit: strin
       'tag',
       'window',
       ...only(hasDeadline(r), 'within'),
-      ...only(r.event === 'unmatched', 'otherTopic', 'otherTag', 'keyPrefix'),
+      ...only(r.event === 'unmatched', 'otherTopic', 'otherTag', 'keyPrefix', 'idField', 'otherIdField'),
       ...only(r.event !== 'stored' && r.event !== 'unmatched', 'group'),
     ]
   }

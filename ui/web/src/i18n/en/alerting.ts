@@ -27,6 +27,8 @@ export const alerting = {
     within: 'Deadline',
     otherTag: 'Tag in the other topic',
     keyPrefix: 'Key prefix',
+    idField: 'ID field',
+    otherIdField: 'ID field in the other topic',
     otherTopic: 'Other topic',
     group: 'Consumer group',
     topic: 'Topic',
@@ -79,7 +81,7 @@ export const alerting = {
   deadlineTexts: {
     late: 'The group must consume each message of the topic before its deadline. For an objective of 99%, set the error budget to 1%.',
     unmatched:
-      'Each key of a message in the topic must appear in the other topic before its deadline. To allow no exception, set the error budget to 0%.',
+      'Each key of a message in the topic must appear in the other topic before its deadline. If the messages have no keys, enter an ID field such as orderSn. To allow no exception, set the error budget to 0%.',
   } as Names,
   scopeText: 'Leave these empty to cover everything. In a group or topic, * stands for any text.',
   trailScopeText: 'Enter the exact name of a topic, a consumer group or both.',

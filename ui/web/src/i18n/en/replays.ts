@@ -94,6 +94,8 @@ export const replays = {
   notReached: 'Never reached',
   followedBy: 'Followed by',
   keyPrefix: 'Key prefix',
+  idField: 'ID field',
+  nextIdField: 'ID field in the next step',
   stored: 'Stored',
   listed: 'Messages',
   openFlow: 'View flow',

@@ -24,6 +24,8 @@ export const alerting: typeof english = {
     within: '时限',
     otherTag: '另一个主题中的 Tag',
     keyPrefix: 'Key 前缀',
+    idField: 'ID 字段',
+    otherIdField: '另一个主题的 ID 字段',
     otherTopic: '另一个主题',
     group: '消费组',
     topic: '主题',
@@ -71,7 +73,8 @@ export const alerting: typeof english = {
   withinRange: '10s 到 1h',
   deadlineTexts: {
     late: '消费组必须在时限内消费该主题的每条消息。如果目标是 99%，请把错误预算设为 1%。',
-    unmatched: '该主题中消息的每个 Key 都必须在时限内出现在另一个主题中。如果不允许例外，请把错误预算设为 0%。',
+    unmatched:
+      '该主题中消息的每个 Key 都必须在时限内出现在另一个主题中。如果消息没有 Key，请填写 ID 字段，例如 orderSn。如果不允许例外，请把错误预算设为 0%。',
   },
   scopeText: '留空表示全部。消费组和主题中可用 * 匹配任意字符。',
   trailScopeText: '请填写主题或消费组的完整名称，至少填一项。',

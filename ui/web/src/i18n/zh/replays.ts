@@ -84,6 +84,8 @@ export const replays: typeof en = {
   notReached: '未到达',
   followedBy: '跟踪依据',
   keyPrefix: 'Key 前缀',
+  idField: 'ID 字段',
+  nextIdField: '下一步的 ID 字段',
   stored: '存储时间',
   listed: '消息数',
   openFlow: '查看流程',

@@ -109,6 +109,10 @@ export function RuleDialog({ saved, builtIn, team, close }: Props) {
             {text('otherTag', w.optional)}
           </FieldRow>
           <FieldRow>
+            {text('idField', w.optional)}
+            {text('otherIdField', w.optional)}
+          </FieldRow>
+          <FieldRow>
             {text('hold', w.suchAs('2m'))}
             {choice('severity', ['', ...severities], {
               ...t.alerts.severities,

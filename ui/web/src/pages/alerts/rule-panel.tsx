@@ -24,6 +24,8 @@ const settings = [
   'otherTopic',
   'otherTag',
   'keyPrefix',
+  'idField',
+  'otherIdField',
   'within',
   'threshold',
   'window',

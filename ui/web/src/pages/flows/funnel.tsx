@@ -102,6 +102,11 @@ function Step({ row: r, guides, selected, select }: StepProps): ReactNode {
               {name}
             </span>
           )}
+          {r.nextIdField && (
+            <span className="id-field dim mono" data-test="id-field" title={w.idField(r.nextIdField)}>
+              {r.nextIdField === '(key)' ? w.key : r.nextIdField}
+            </span>
+          )}
         </div>
       </td>
       <td title={r.evidenceText}>

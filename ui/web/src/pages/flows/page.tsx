@@ -13,6 +13,7 @@ import { useT } from '../../i18n'
 import { cli } from '../../lib/cli'
 import { covers, stepName } from '../../lib/flows'
 import { FunnelView } from './funnel'
+import { FlowNotes } from './notes'
 import { Stopped } from './stopped'
 
 // With a step selected, `topic` and `next` name its two ends. `flow` then keeps the chosen topic, if that is another one.
@@ -119,8 +120,8 @@ function Funnels({ flows, narrowed, ...selection }: FunnelsProps): ReactNode {
       {flows.funnels.map((f) => (
         <FunnelView key={stepName(f.rows[0].step)} funnel={f} {...selection} />
       ))}
-      <div className="flow-notes dim" data-test="notes">
-        {flows.notes.map((n) => n !== obstacle && <p key={n.code}>{n.text}</p>)}
+      <div className="flow-notes intext dim" data-test="notes">
+        <FlowNotes notes={flows.notes.filter((n) => n !== obstacle)} />
         {flows.funnels.length > 0 && <p>{w.legend}</p>}
       </div>
     </>

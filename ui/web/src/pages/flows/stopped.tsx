@@ -22,6 +22,7 @@ import { percent } from '../analysis/format'
 import { useOpenMessage } from '../messages/page'
 import { ExportMenu } from '../reconciliation/totals'
 import { ReplayButton } from '../replays/dialog'
+import { FlowNotes } from './notes'
 
 export function Stopped({ link, close }: { link: StoppedQuery; close: () => void }): ReactNode {
   const t = useT()
@@ -71,7 +72,7 @@ function Result({ stopped: s, reason }: { stopped: StoppedKeys; reason?: string 
   const [, set] = useUrl()
   const openMessage = useOpenMessage()
   const { group, from } = s.row
-  const columns = useColumns(group, s.row.byTrace)
+  const columns = useColumns(group, s.row.byTrace, s.row.idField)
   const filter = (id: string | undefined, label: string): ReactNode => (
     <button
       key={id ?? ''}
@@ -87,6 +88,11 @@ function Result({ stopped: s, reason }: { stopped: StoppedKeys; reason?: string 
   return (
     <>
       <IncompleteWarning coverage={s.coverage} />
+      {s.notes.length > 0 && (
+        <div className="flow-notes intext" role="status">
+          <FlowNotes notes={s.notes} />
+        </div>
+      )}
       <div className="about">
         {s.differences.length > 0 && (
           <div data-test="differences">
@@ -127,7 +133,7 @@ function Result({ stopped: s, reason }: { stopped: StoppedKeys; reason?: string 
       <Table
         rows={s.keys}
         columns={columns}
-        rowKey={(k) => `${k.id} ${k.key}`}
+        rowKey={(k) => `${k.id} ${k.key || s.keys.indexOf(k)}`}
         label={w.stoppedKeys}
         name="stopped-keys"
         open={openMessage}
@@ -138,20 +144,20 @@ function Result({ stopped: s, reason }: { stopped: StoppedKeys; reason?: string 
   )
 }
 
-function useColumns(group: string, byTrace: boolean): Column<StoppedKey>[] {
+function useColumns(group: string, byTrace: boolean, idField: string): Column<StoppedKey>[] {
   const t = useT()
   const w = t.flows
   return useMemo(
     () => [
       {
         id: 'key',
-        label: byTrace ? t.lifecycle.traceId : w.key,
+        label: byTrace ? t.lifecycle.traceId : idField && idField !== '(key)' ? idField : w.key,
         width: 180,
         grow: 1,
         value: (k) => k.key,
         render: (k) => (
           <AppLink to="/messages/$id" params={{ id: k.id }} className="cut mono" title={k.key}>
-            {k.key}
+            {k.key || <span className="dim">{w.valueUnknown}</span>}
           </AppLink>
         ),
       },
@@ -189,7 +195,7 @@ function useColumns(group: string, byTrace: boolean): Column<StoppedKey>[] {
         ),
       },
     ],
-    [t, w, group, byTrace],
+    [t, w, group, byTrace, idField],
   )
 }
 

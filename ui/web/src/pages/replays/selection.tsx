@@ -16,6 +16,8 @@ export function StepFacts({ selection: s }: { selection: ReplaySelection }): Rea
       <Fact name={w.step} value={stepOf(s)} mono />
       <Fact name={w.notReached} value={s.next?.join(', ')} mono />
       <Fact name={w.keyPrefix} value={s.keyPrefix} mono />
+      <Fact name={w.idField} value={s.idField} mono />
+      <Fact name={w.nextIdField} value={s.nextIdField} mono />
       <Fact name={w.followedBy} value={s.byTrace ? t.lifecycle.traceId : ''} />
     </>
   )
