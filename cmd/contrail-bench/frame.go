@@ -19,7 +19,7 @@ import (
 type template struct {
 	bytes    []byte
 	opaqueAt int
-	keysAt   [][]int // for each message, the offsets of the 16 hex digits that stand for its number
+	keysAt   [][]int // for each message, the offsets of the 16 hex digits that hold its number
 }
 
 const (
@@ -29,7 +29,7 @@ const (
 	opaqueMark = 0x7a7a7a7a
 )
 
-// A content describes the messages of a benchmark. In the body, keyMark stands for a number that is unique to each message.
+// A content describes the messages of a benchmark. In the body, keyMark is replaced with a number that is unique to each message.
 type content struct {
 	body   []byte
 	hasKey bool

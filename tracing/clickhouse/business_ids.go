@@ -203,7 +203,7 @@ func (s *Reader) hasKeyOrID(ctx context.Context, q *trail.Query) (expr.Bool, err
 	if q.Field == trail.AnyField && s.scope.HidesID == nil {
 		return expr.Or(asKey, asID), nil
 	}
-	// Only Go can tell which fields are hidden. It gets the shapes of the matching rows, and lists the places in them that count.
+	// SQL cannot evaluate the scope. A first query reads the shapes of the matching rows, and Go selects their visible fields.
 	places, err := s.placesOfKeyOrID(ctx, q)
 	if err != nil {
 		return expr.False, err

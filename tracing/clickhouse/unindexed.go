@@ -16,9 +16,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// stateMarks is above every hash in the table of places. A row whose hash is stateMarks plus the bytes of a shape's head says
+// stateMarks is above every hash in the table of places. A row whose hash is stateMarks plus the bytes of a shape's head records
 // that its topic has messages with that head in its minute. A view writes these rows, so they also cover the messages
-// that an older node inserts. A row without a topic says that all messages up to its time are unscanned.
+// that an older node inserts. A row without a topic means that all messages up to its time are unscanned.
 const stateMarks = 1 << 60
 
 // Unindexed implements trail.BusinessIDs.

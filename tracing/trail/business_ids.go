@@ -16,7 +16,7 @@ import (
 )
 
 // An IDHasher hashes business IDs with a cluster's secret key. Neither the key nor the hash of a message key may be stored
-// in ClickHouse. Keys are there in plain text, so either would let a SQL user match values with hashes (ADR 43).
+// in ClickHouse. Keys are stored in plain text, so either would let a SQL user match values with hashes (ADR 43).
 type IDHasher struct {
 	k0, k1      uint64
 	fingerprint string

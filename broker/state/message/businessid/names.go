@@ -6,7 +6,7 @@ import (
 	"unicode"
 )
 
-// A rank says how likely a field is to identify a business case. If a message has too many IDs, those of a higher rank are kept.
+// A rank estimates how likely a field is to identify a business case. If a message has too many IDs, those of a higher rank are kept.
 type rank uint8
 
 const (
@@ -170,7 +170,7 @@ func IsOrderLike(field string) bool {
 	return newField(strings.TrimPrefix(field, PropertyPrefix)).rank == orderID
 }
 
-// A field is what a Scanner has worked out about a path.
+// A field caches the properties of a path.
 type field struct {
 	name       string // see storedName
 	path       Path

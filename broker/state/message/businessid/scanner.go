@@ -22,7 +22,7 @@ const (
 	maxCachedFields = 4096
 )
 
-// A State says whether all IDs of a message are known.
+// A State reports whether all IDs of a message are known.
 type State string
 
 // Values of State.
@@ -224,7 +224,7 @@ func (s *Scanner) property(name []byte) *field {
 	text := string(name[:min(len(name), maxPathBytes)])
 	f = newField(text)
 	f.name, f.isProperty, f.property = PropertyPrefix+f.name, true, Fold(text)
-	// Spring gives each message a random "id".
+	// Spring sets a random "id" on each message.
 	if text == "id" || len(f.path) == 0 {
 		f.rank = notID
 	}

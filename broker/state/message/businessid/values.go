@@ -85,7 +85,7 @@ func isCardNumber(value []byte) bool {
 }
 
 // unquoted returns the text of a value that had no quotes, or nil if it is a keyword or a fraction. It removes the
-// endings that some Java libraries give to whole numbers.
+// endings that some Java libraries append to whole numbers.
 func unquoted(word []byte) []byte {
 	switch string(word) {
 	case "null", "true", "false", "None", "True", "False", "nil", "undefined":
