@@ -23,8 +23,8 @@ export const topicIds: typeof en.topicIds = {
     off: ['发送时该主题已关闭索引', '请搜索消息体。'],
     limited: ['消息过大，或 ID 过多', '把 ID 放在消息体靠前的位置，或只指定需要的字段。'],
     unreadable: [
-      '二进制、自由文本，或 Schema 中没有的 Protobuf 字段',
-      'Protobuf 消息请添加或更新 Schema；其他消息请把 ID 放入 Key 或属性。',
+      '二进制、自由文本，或结构定义中没有的 Protobuf 字段',
+      'Protobuf 消息请添加或更新结构定义；其他消息请把 ID 放入 Key 或属性。',
     ],
     withheld: ['某个值形似手机号、卡号或身份证号', '如果它确实是 ID，请指定其所在字段。'],
     hidden: ['部分字段已脱敏', '如有权限，可查看原文。'],
