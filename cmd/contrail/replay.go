@@ -223,8 +223,7 @@ func printReplayPreview(w io.Writer, group string, p *api.ReplayPreview) {
 	}
 	if sel.KeyField != "" && sel.Key == "" {
 		fmt.Fprintf(w, "Selected by the business ID in %s.\n", oneLine(sel.KeyField))
-	}
-	if sel.FromMicros > 0 {
+	} else if sel.FromMicros > 0 {
 		fmt.Fprintf(w, "Time range: %s to %s\n", formatTime(sel.FromMicros/1000), formatTime(sel.ToMicros/1000))
 	}
 	for _, code := range p.Warnings {

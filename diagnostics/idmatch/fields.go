@@ -133,9 +133,9 @@ type AmbiguousError struct{ Fields []string }
 
 func (e *AmbiguousError) Error() string {
 	if len(e.Fields) == 1 {
-		return fmt.Sprintf("the value is no message's key, and occurs only in the field %s, where it may identify something else", e.Fields[0])
+		return fmt.Sprintf("no message has it as its key, and it occurs only in the field %s, where it may identify something else", e.Fields[0])
 	}
-	return "the value is no message's key, and occurs in several fields: " + strings.Join(e.Fields, ", ")
+	return "no message has it as its key, and it occurs in several fields: " + strings.Join(e.Fields, ", ")
 }
 
 // Choose returns the fields by which an action selects the messages with a value that no message in its scope has as a key. name is

@@ -31,6 +31,11 @@ func Sort(ranges []trail.UnindexedRange) {
 	})
 }
 
+// Relevant returns the ranges that matter for a value that was found in some topics. Those that every search has would only be noise.
+func Relevant(ranges []trail.UnindexedRange, foundIn func(topic string) bool) []trail.UnindexedRange {
+	return slices.DeleteFunc(ranges, func(r trail.UnindexedRange) bool { return r.Reason != businessid.Unscanned && !foundIn(r.Topic) })
+}
+
 const topicsNamed = 3
 
 // Describe returns a sentence for each reason among sorted ranges, and one with the command that scans the first topic for a value.

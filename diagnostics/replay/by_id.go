@@ -73,6 +73,6 @@ func (s *Sources) selectByID(ctx context.Context, p *Plan) error {
 	for i := range p.Messages {
 		byIDs.IDs = append(byIDs.IDs, p.Messages[i].ID)
 	}
-	*sel = byIDs
+	*sel, p.Consumers = byIDs, nil
 	return nil
 }

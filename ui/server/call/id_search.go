@@ -100,14 +100,14 @@ func AmbiguousProblem(err error) error {
 		return err
 	}
 	return &Problem{Status: http.StatusBadRequest, Title: "the value is ambiguous", Detail: Clip(err.Error()),
-		Next: fmt.Sprintf("name the field, as in --field %s (field=%[1]s in the API)", Clip(ambiguous.Fields[0]))}
+		Next: fmt.Sprintf("name the field, for example with --field %s", Clip(ambiguous.Fields[0]))}
 }
 
 // maxResolved limits the stored copies that ResolveID reads.
 const maxResolved = 20_000
 
-// ResolveID returns the copies that q selects by a business ID, for a list that is not read from the trail. It returns none if the
-// value is to be matched as a key: the index is off, or a copy has that key and the user has named no field.
+// ResolveID returns the copies that q selects by a business ID, for a list that is not read from the trail. isKey reports that
+// the value must be matched as a key instead: the index is off, or a copy has that key and the user has named no field.
 func (c *Call) ResolveID(ctx context.Context, q trail.Query, field string) (found []trail.Message, isKey bool, err error) {
 	if ok, err := c.SearchesIDs(q.Key, field); !ok {
 		return nil, true, err

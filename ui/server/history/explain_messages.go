@@ -176,6 +176,13 @@ func (x *explanation) key(ctx context.Context, j *api.KeyJourney) {
 		n.Localize(x.locale)
 		x.add(n.Text, "")
 	}
+	if len(shown) > 0 && idmatch.RankOf(shown[0]) == idmatch.Other { // the user may mean the number in a key such as order-8841
+		known := len(x.Parts)
+		x.similar(ctx)
+		for _, p := range x.Parts[known:] {
+			x.subject.Caveats = append(x.subject.Caveats, p.Text)
+		}
+	}
 	if len(j.Stops) == 0 { // the key may be in a gap of the trail, or the user may mean something else
 		if _, ok := x.c.Broker.InspectTopic(x.What); ok {
 			x.add(x.text("is-topic", "what", call.Clip(x.What)), "/topics/"+call.Escape(x.What))

@@ -10,7 +10,6 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/timelimit"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/journey"
@@ -165,8 +164,8 @@ func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney 
 	return out
 }
 
-// addUnindexed adds the ranges in which business IDs could not be searched. If the value was found, the ranges that every search has
-// would only be noise: it keeps the topics that have one of the messages, and the time without an index if that is near them.
+// addUnindexed adds the ranges in which business IDs could not be searched. If the value was found, it ignores those that ended
+// long before its first message.
 func addUnindexed(c *call.Call, ctx context.Context, j *api.KeyJourney) {
 	from := j.FromMicros
 	if len(j.Stops) > 0 {
@@ -174,8 +173,8 @@ func addUnindexed(c *call.Call, ctx context.Context, j *api.KeyJourney) {
 	}
 	j.Unindexed = c.Unindexed(ctx, from, j.ToMicros)
 	if len(j.Stops) > 0 {
-		j.Unindexed = slices.DeleteFunc(j.Unindexed, func(r trail.UnindexedRange) bool {
-			return r.Reason != businessid.Unscanned && !slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Topic == r.Topic })
+		j.Unindexed = idmatch.Relevant(j.Unindexed, func(topic string) bool {
+			return slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Topic == topic })
 		})
 	} else if j.Summary.Code == "counted" && slices.ContainsFunc(j.Unindexed, idmatch.Doubts) {
 		j.Summary = journey.NotIndexedSummary()

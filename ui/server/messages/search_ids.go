@@ -73,6 +73,11 @@ func (s idSearch) finish(ctx context.Context, q *trail.Query, m *trail.Matches) 
 	}
 	if q.Before == "" {
 		m.Unindexed = s.c.Unindexed(ctx, q.FromMicros, q.ToMicros, q.Topic)
+		if byID {
+			m.Unindexed = idmatch.Relevant(m.Unindexed, func(topic string) bool {
+				return slices.ContainsFunc(m.Messages, func(c trail.Message) bool { return c.SentTo() == topic })
+			})
+		}
 		call.QualifyUnindexed(m.Unindexed, &m.Answer, &m.Reason)
 	}
 }

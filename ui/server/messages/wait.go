@@ -195,13 +195,13 @@ func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journe
 		field := cmp.Or(j.Fields[0].Field, idmatch.Keys)
 		p.Detail = fmt.Sprintf("%q was found only in the field %s", call.Clip(j.Key), field)
 		p.Next = "to wait for those messages, pass --field " + field
-	case len(j.Unindexed) > 0 && j.Answer != trail.Failed:
-		p.Detail = fmt.Sprintf("no message was found with the key or business ID %q", call.Clip(j.Key))
-		p.Next = call.DescribeUnindexed(j.Key, j.Unindexed)
 	case j.Answer == trail.Nothing:
-		p.Detail, p.Next = fmt.Sprintf("no message has the key %q", call.Clip(j.Key)), "check that the producer sets the key"
+		p.Detail, p.Next = fmt.Sprintf("no message has the key %q", call.Clip(j.Key)), "check that the producer sets the key, or has the value in an indexed field"
 	default:
 		p.Detail = "its messages are unknown: " + j.Reason
+	}
+	if len(j.Stops)+len(j.Fields) == 0 && len(j.Unindexed) > 0 {
+		p.Next = call.DescribeUnindexed(j.Key, j.Unindexed)
 	}
 	return p
 }

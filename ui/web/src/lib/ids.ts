@@ -143,13 +143,14 @@ export function suggest(text: string, names: Names, partial?: PartialMatches): S
   const isExact = (k: Suggestion): boolean => k.kind === 'found' && k.name === s
   const mayBeWhole = !keys.some(isExact) && keys.some((k) => k.kind === 'found' && k.name.startsWith(s))
   if (mayBeWhole) found.push({ kind: 'key', name: s })
-  found.push(...keys.filter(isExact), ...ids.slice(isOrder ? 1 : 0), ...keys.filter((k) => !isExact(k)))
+  found.push(...keys.filter(isExact), ...keys.filter((k) => !isExact(k)))
   found.push(...like((n) => n.startsWith(lower)))
   const errors = (partial?.errors ?? []).map((e): Suggestion => ({ kind: 'error', ...e }))
   // An error often quotes the key of its message, and a pasted key must still lead to that key.
   const mayBeKey = /^\S*\d\S*$/.test(s)
   if (!mayBeKey) found.push(...errors)
   if (!keys.some(isExact) && !mayBeWhole) found.push({ kind: 'key', name: s })
+  found.push(...ids.slice(isOrder ? 1 : 0)) // a user or a product must not come before a key with the same number
   if (mayBeKey) found.push(...errors)
   if (!hex32) found.push(...trace)
   found.push(...(partial?.tags ?? []).map((x): Suggestion => ({ kind: 'tag', name: x.tag, topic: x.topic })))
