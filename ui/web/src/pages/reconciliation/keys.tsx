@@ -96,7 +96,7 @@ export function KeysTab({ pair }: { pair: Pair }) {
             onChange={(e) => setColumn(e.target.value)}
           />
         </label>
-        <label className="field">
+        <label className="field" style={{ maxWidth: 240 }}>
           <span>{t.idLookup.field}</span>
           <input
             className="input"
