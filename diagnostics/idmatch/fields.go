@@ -1,4 +1,4 @@
-// Package idmatch decides what a user means by a value that may be a message key or a business ID in several fields, and describes
+// Package idmatch interprets a value that may be a message key or a business ID in several fields, and describes
 // the messages in which it could not be searched. It does no I/O.
 //
 // Short numbers collide: order 1042 and user 1042 are unrelated. The name of a field is the only evidence of which is meant, so
@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Keys stands for the message keys where a user names a field. Elsewhere their field is the empty string.
+// Keys is the field name with which a user selects the message keys. Elsewhere their field is the empty string.
 const Keys = "(key)"
 
 // MeansKeys reports whether a user has named the message keys instead of a field.
@@ -35,7 +35,7 @@ func Distinctive(value string) bool {
 	return len(value) >= distinctiveNumber || !isNumber && len(value) >= distinctiveText
 }
 
-// A Rank says how likely a field is to identify the subject of a message. A higher rank comes first.
+// A Rank is the likelihood that a field identifies the subject of a message. A higher rank comes first.
 type Rank int
 
 // Values of Rank.
@@ -62,7 +62,7 @@ func RankOf(field string) Rank {
 // Compare orders fields by their rank, the highest first, and then by name.
 func Compare(a, b string) int { return cmp.Or(cmp.Compare(RankOf(b), RankOf(a)), cmp.Compare(a, b)) }
 
-// subjectOf returns what a field identifies, so that orderSn, order_no and order.id have the same result.
+// subjectOf returns the subject of a field, so that orderSn, order_no and order.id have the same result.
 func subjectOf(field string) string {
 	path, _ := businessid.ParsePath(strings.TrimPrefix(field, businessid.PropertyPrefix))
 	for _, name := range slices.Backward(path) {

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A ListMatch says how a list of values was matched.
+// A ListMatch describes how a list of values was matched.
 type ListMatch struct {
 	Field       string   // of the business IDs; empty if only keys have matched
 	OtherFields []string // those that also have some of the values, the best first

@@ -12,8 +12,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A business ID is part of a body. The trail's scope therefore hides it from users who may not read the body, its value comes
-// from the log, and the audit log records who has searched for or seen one (ADR 43).
+// A business ID is part of a body. The trail's scope therefore hides it from users without the right to read the body, its value comes
+// from the log, and the audit log records each search and each list (ADR 43).
 
 // HideUnreadableIDs narrows the trail's scope to the business IDs of the topics that the user may read. It must follow
 // RestrictToTeam and ApplyMasking.

@@ -78,10 +78,10 @@ func (c *Call) isSystemTopic(name string) bool {
 	return t.System
 }
 
-// NotIndexed is the start of the reason for an answer that is unknown because of unindexed business IDs.
+// NotIndexed is the start of the reason for a result that is unknown because of unindexed business IDs.
 const NotIndexed = "the business IDs of some messages are not indexed"
 
-// QualifyUnindexed changes the answer "nothing" if unindexed messages may have the value.
+// QualifyUnindexed changes trail.Nothing to trail.NotRecorded if unindexed messages may have the value.
 func QualifyUnindexed(ranges []trail.UnindexedRange, answer *trail.Answer, reason *string) {
 	if *answer == trail.Nothing && slices.ContainsFunc(ranges, idmatch.Doubts) {
 		*answer, *reason = trail.NotRecorded, strings.TrimSuffix(NotIndexed+"; "+*reason, "; ")

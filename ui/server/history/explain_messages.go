@@ -199,7 +199,7 @@ func (x *explanation) mentionValue(ctx context.Context) {
 	if !x.c.IndexesIDs() || !strings.ContainsAny(x.What, "0123456789") {
 		return
 	}
-	counts, _ := x.c.Trail.CountByField(ctx, trail.Query{Key: x.What, FromMicros: x.from, ToMicros: x.to}) // the group is the answer
+	counts, _ := x.c.Trail.CountByField(ctx, trail.Query{Key: x.What, FromMicros: x.from, ToMicros: x.to}) // a failure must not hide the group
 	if len(counts) > 0 {
 		x.c.AuditIDSearch("", "")
 		x.addCaveat(x.text("also-id", "what", call.Clip(x.What), "field", counts[0].Field))

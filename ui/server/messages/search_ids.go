@@ -59,7 +59,8 @@ func (s idSearch) fieldFor(ctx context.Context, q trail.Query) (string, error) {
 	return append(idmatch.Named(s.field, fields), s.field)[0], err
 }
 
-// finish adds to a result what the user must know about its business IDs, unless all its messages have matched by their keys.
+// finish audits a search, and adds the best fields and the unindexed ranges to its result,
+// unless all its messages have matched by their keys.
 func (s idSearch) finish(ctx context.Context, q *trail.Query, m *trail.Matches) {
 	byID := slices.ContainsFunc(m.Messages, func(c trail.Message) bool { return c.MatchedField != "" })
 	if m.Answer == trail.Failed || len(m.Messages) > 0 && !byID {
