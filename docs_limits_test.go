@@ -265,6 +265,7 @@ var limits = []struct {
 		{"Tags of a topic that can be steps", "diagnostics/flows.maxTags", plain},
 		{"Steps in a funnel", "diagnostics/flows.MaxRows", plain},
 		{"Keys in a list of stopped keys", "diagnostics/flows.MaxStopped", plain},
+		{"Business IDs that a list, a replay or a rule compares at once", "tracing/clickhouse.maxJoinedValues", plain},
 		{"Findings about steps", "diagnostics/flows.maxBroken", plain},
 	}},
 	{"Diagnosis", []limit{

@@ -99,8 +99,17 @@ func (f *flowFlags) printFlows(w io.Writer, all *api.Flows) {
 		}
 		fmt.Fprintln(w)
 	}
-	for _, note := range all.Notes {
+	f.printNotes(w, all.Notes)
+}
+
+// printNotes prints notes, and offers the scan for those about unindexed messages.
+func (f *flowFlags) printNotes(w io.Writer, notes []api.FlowNote) {
+	for _, note := range notes {
 		fmt.Fprintln(w, oneLine(note.Text))
+		if strings.HasPrefix(note.Code, "unindexed-") {
+			command := commandLine("message", "grep", note.Values["topic"], "ID", "--from", cmp.Or(f.from, "1h"), "--to", f.to)
+			fmt.Fprintln(w, f.text("cli.scan", "command", command))
+		}
 	}
 }
 
@@ -186,9 +195,7 @@ func (f *flowFlags) printStopped(w io.Writer, s *api.StoppedKeys) {
 		fmt.Fprintln(w, f.text("cli.difference", "text", oneLine(d.Text), "stopped", stopped, "arrived", arrived))
 	}
 	fmt.Fprintln(w, oneLine(s.Row.EvidenceText))
-	for _, note := range s.Notes {
-		fmt.Fprintln(w, oneLine(note.Text))
-	}
+	f.printNotes(w, s.Notes)
 	if sel := s.Replay; sel != nil {
 		at := func(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339Nano) }
 		args := []string{"replay", "start", s.Row.Group, "--topic", sel.Topic, "--tag", sel.Tag, "--key-prefix", sel.KeyPrefix,

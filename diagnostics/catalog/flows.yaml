@@ -145,11 +145,11 @@ read-index-off:
   en: "This node does not index business IDs, so only keys and trace IDs are followed."
   zh: "此节点未对业务 ID 建立索引，因此只跟踪 Key 和 Trace ID。"
 unindexed-earlier:
-  en: "{messages:count|message|messages} in {topic} could not be followed, because business IDs there are not indexed or are masked. To scan the bodies: contrail message grep {topic} ID"
-  zh: "{topic} 中有 {messages:number} 条消息的业务 ID 未建立索引或已脱敏，无法跟踪。如需扫描消息体：contrail message grep {topic} ID"
+  en: "{messages:count|message|messages} in {topic} could not be followed, because business IDs there are not indexed or are masked. A search in the bodies can find an ID."
+  zh: "{topic} 中有 {messages:number} 条消息的业务 ID 未建立索引或已脱敏，无法跟踪。可搜索消息体来查找 ID。"
 unindexed-later:
-  en: "An ID from before {until:time} may have arrived in {messages:count|message|messages} whose business IDs are not indexed or are masked. To check one: contrail message grep {topic} ID"
-  zh: "有 {messages:number} 条后续消息的业务 ID 未建立索引或已脱敏，{until:time} 之前的 ID 可能已随它们到达。如需核对：contrail message grep {topic} ID"
+  en: "An ID from before {until:time} may have arrived in {messages:count|message|messages} whose business IDs are not indexed or are masked. A search in the bodies can check it."
+  zh: "有 {messages:number} 条后续消息的业务 ID 未建立索引或已脱敏，{until:time} 之前的 ID 可能已随它们到达。可搜索消息体进行核对。"
 
 # The list of stopped keys.
 values-expired:
@@ -183,6 +183,7 @@ cli.by-name: {en: "by its name", zh: "依据名称"}
 cli.by-timing: {en: "by timing", zh: "依据时间"}
 cli.elsewhere: {en: "{keys:number} went to {steps} instead", zh: "{keys:number} 个转到了 {steps}"}
 cli.field: {en: "ID in {field}", zh: "ID 字段 {field}"}
+cli.scan: {en: "To search the bodies: {command}", zh: "搜索消息体：{command}"}
 cli.repeated: {en: "its next steps are listed above", zh: "后续步骤见上方"}
 cli.list:
   en: "To list them: {command}"

@@ -193,7 +193,7 @@ type overlap struct {
 	shared int
 }
 
-func (o overlap) linksAnID() bool { return o.shared >= minKeys && !(o.a.isKey() && o.b.isKey()) }
+func (o overlap) hasAnID() bool { return !o.a.isKey() || !o.b.isKey() }
 
 // Values of overlap.doubt.
 const (
@@ -266,7 +266,7 @@ func (c *census) mayHaveCases() bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(c.overlaps(), overlap.linksAnID)
+	return slices.ContainsFunc(c.overlaps(), func(o overlap) bool { return o.shared >= minKeys })
 }
 
 // An identity is a set of columns that identify the same cases, such as orderSn in one topic and the key in another.
@@ -339,7 +339,7 @@ func (c *census) withoutParties(all []overlap) []overlap {
 // identities returns the identities that keys alone cannot follow, the best first.
 func (c *census) identities() []*identity {
 	overlaps := c.overlaps()
-	if !slices.ContainsFunc(overlaps, overlap.linksAnID) {
+	if !slices.ContainsFunc(overlaps, overlap.hasAnID) {
 		return nil
 	}
 	identityOf := map[*profile]*identity{}

@@ -196,6 +196,20 @@ func TestIdentities(t *testing.T) {
 	}
 }
 
+// Replaying those orders would book them twice.
+func TestAFewFollowUpsWithoutAKeyCount(t *testing.T) {
+	w := newWorld()
+	w.each(300, func(i int, at int64, key string) {
+		if w.send("a", at, key, "g"); i%100 == 0 {
+			key = "orderSn=" + key
+		}
+		w.send("b", at+w.about(20*ms), key)
+	})
+	if r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]; r.Reached != 300 || r.NextIDField != "(key),orderSn" {
+		t.Errorf("got %+v", r)
+	}
+}
+
 // From the 200th order to the 300th, an older node records the later step.
 func TestUnindexedMessagesMakeKeysUnknown(t *testing.T) {
 	w := newWorld()

@@ -18,3 +18,16 @@ func TestAnEarlierReleaseSelectsNothingOfAFlow(t *testing.T) {
 		}
 	}
 }
+
+// Release e2119eae removes the mark of a flow, and would then compare the keys instead of the business IDs.
+func TestAnEarlierReleaseSelectsNothingOfAFlowByID(t *testing.T) {
+	var j Job
+	j.Request.Selection = Selection{By: SelectUnfollowed, Next: []string{"bookings"}, IDField: "orderSn"}
+	stored, _ := json.Marshal(j)
+	for text, want := range map[string]string{string(stored): "", strings.Replace(string(stored), `"idField"`, `"dropped"`, 1): byFlowIDsMark} {
+		var read Job
+		if err := json.Unmarshal([]byte(text), &read); err != nil || read.Request.Selection.ID != want {
+			t.Errorf("%s is read as %+v: %v", text, read.Request.Selection, err)
+		}
+	}
+}

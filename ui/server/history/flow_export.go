@@ -2,6 +2,7 @@ package history
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/messages"
@@ -27,5 +28,9 @@ func ExportStoppedKeys(c *call.Call, in *stoppedExport, file *call.Download) err
 			err = table.row(s, s.Key, s.Reason, s.ID, call.TimeOf(s.StoredMicros/1000), s.Consumer)
 		}
 	}
-	return errors.Join(err, table.end(""))
+	var notes []string
+	for _, note := range found.Notes() {
+		notes = append(notes, note.Text)
+	}
+	return errors.Join(err, table.end(strings.Join(notes, " ")))
 }

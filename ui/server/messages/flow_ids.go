@@ -18,7 +18,9 @@ func (s *Stopped) ReadValue(stop *flows.Stop) error {
 	}
 	m := stop.Message(s.Row.From.Topic)
 	value, err := s.values.Value(s.Ctx, &m, m.IDs.Hashes[0])
-	if err != nil && !errors.Is(err, call.ErrIDExpired) {
+	if errors.Is(err, call.ErrIDExpired) {
+		s.expired++
+	} else if err != nil {
 		return &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the business IDs from the log", Detail: call.Clip(err.Error()),
 			Next: "try again, or check the broker groups in the cluster's status", Cause: err}
 	}
@@ -26,29 +28,25 @@ func (s *Stopped) ReadValue(stop *flows.Stop) error {
 	return nil
 }
 
-// showValues reads the business IDs of a list, and adds notes if some cannot be shown or are unknown.
-func showValues(found *Stopped, list *api.StoppedKeys) error {
-	expired, unread := 0, false
-	for i := range list.Keys {
-		if err := found.ReadValue(&list.Keys[i]); err != nil {
-			if found.Ctx.Err() != nil {
-				return err
-			}
-			unread = true // the list is still useful, because it has the message IDs
-			break
-		}
-		if list.Keys[i].Key == "" {
-			expired++
-		}
+// Notes says how many of the values that were read have expired, and which messages could not be followed.
+func (s *Stopped) Notes() (notes []api.FlowNote) {
+	if s.expired > 0 {
+		notes = append(notes, api.NewFlowNote("values-expired", "keys", s.expired))
 	}
-	if expired > 0 {
-		list.Notes = append(list.Notes, api.NewFlowNote("values-expired", "keys", expired))
+	return append(notes, unindexedNotes(&s.Row)...)
+}
+
+// showValues reads the business IDs of a list, and sets its notes.
+func showValues(found *Stopped, list *api.StoppedKeys) (err error) {
+	for i := 0; i < len(list.Keys) && err == nil; i++ {
+		err = found.ReadValue(&list.Keys[i])
 	}
-	if unread {
+	list.Notes = found.Notes()
+	if err != nil && found.Ctx.Err() == nil { // the list is still useful, because it has the message IDs
 		list.Notes = append(list.Notes, api.NewFlowNote("values-unread"))
+		return nil
 	}
-	list.Notes = append(list.Notes, unindexedNotes(&found.Row)...)
-	return nil
+	return err
 }
 
 // unindexedNotes says which messages of a step could not be followed, and offers the scan.

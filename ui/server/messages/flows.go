@@ -146,7 +146,8 @@ type Stopped struct {
 	Matching []flows.Stop // those with the requested reason
 	Coverage trail.Coverage
 
-	values *call.IDReader
+	values  *call.IDReader
+	expired int // values that the log no longer has
 }
 
 // FindStopped checks every key of a link.
