@@ -83,6 +83,7 @@ func TestMCP(t *testing.T) {
 	calls := map[string]struct{ arguments, want string }{
 		"list_topics":        {`{"q":"r"}`, `"name":"orders"`},
 		"list_groups":        {`{}`, `"name":"billing"`},
+		"list_applications":  {`{}`, `"applications":`},
 		"list_incidents":     {`{}`, `"coverage":`},
 		"list_consumers":     {`{"group":"billing"}`, `"consumers":`},
 		"findings":           {`{"group":"billing"}`, `"active":`},
@@ -98,7 +99,7 @@ func TestMCP(t *testing.T) {
 		"reconcile_keys":     {`{"topic":"orders","group":"billing","keys":["order-1","order-2"]}`, `"fate":"not-sent"`},
 	}
 	for tool, err := range s.Tools(t.Context(), nil) {
-		if err != nil || calls[tool.Name].want == "" || !tool.Annotations.ReadOnlyHint {
+		if err != nil || calls[tool.Name].want == "" && tool.Name != "application" || !tool.Annotations.ReadOnlyHint {
 			t.Fatalf("tool %+v is untested or not read-only (error %v)", tool, err)
 		}
 	}
@@ -109,6 +110,17 @@ func TestMCP(t *testing.T) {
 				t.Fatalf("%s reveals another team's topic or a masked value: %s", name, r.text)
 			}
 			return harness.Unless(!r.failed && r.Cut == nil && strings.Contains(string(r.UntrustedData), c.want), "%s", r.text)
+		})
+	}
+	if r := callTool(t, s, "application", `{"name":"payroll"}`); !r.failed || !strings.Contains(r.text, "no such application") {
+		t.Errorf("got %s for an application that does not exist", r.text)
+	}
+	broker("produce", "invoices", `{"invoiceNo":7001}`)
+	for name, arguments := range map[string]string{"explain": `{"what":"7001"}`, "search_messages": `{"key":"7001","field":"invoice_no"}`,
+		"reconcile_keys": `{"topic":"invoices","group":"billing","keys":["7001"]}`} {
+		testenv.Await(t, name+" finds a business ID", func() error {
+			r := callTool(t, s, name, arguments)
+			return harness.Unless(!r.failed && strings.Contains(r.text, "invoiceNo"), "%s", r.text)
 		})
 	}
 	for arguments, want := range map[string]string{
