@@ -238,7 +238,7 @@ func (c *census) overlaps() (all []overlap) {
 		a, b := both[0], both[1]
 		rateA, rateB := int(c.oneIn[a.topic]), int(c.oneIn[b.topic])
 		smaller, estimate := min(a.values*rateA, b.values*rateB), n*max(rateA, rateB)
-		isRareBranch := n == min(a.values, b.values)
+		isRareBranch := n == min(a.values, b.values) && (n > 1 || overlap{a: a, b: b}.hasAnID()) // one key may be a constant
 		if (n >= minKeys && 100*estimate >= minSharedPercentage*smaller || isRareBranch) && !a.conflictsWith(b) {
 			all = append(all, overlap{a, b, n})
 		}

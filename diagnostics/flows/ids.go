@@ -319,53 +319,6 @@ func (c *candidate) isScheduledAtOnce() bool {
 	return float64(prompt) >= mostly*float64(len(c.pairs))
 }
 
-// shapes counts the messages of some topics by their ID fields.
-type shapes map[string]*trail.StepShape
-
-func (all shapes) add(shape *trail.StepShape) {
-	key := strings.Join(slices.Concat([]string{shape.Topic, shape.Destination(), shape.Tag, string(shape.IDs.State)}, shape.Keys, shape.IDs.Fields), "\x00")
-	if known := all[key]; known != nil {
-		known.Count, known.AppendedMicros = known.Count+shape.Count, max(known.AppendedMicros, shape.AppendedMicros)
-	} else {
-		all[key] = new(*shape)
-	}
-}
-
-// Unindexed counts the messages of a link whose business IDs may be missing from the trail.
-type Unindexed struct {
-	Earlier uint64 `json:"earlier"` // in the step that it follows; their IDs are not counted
-	Later   uint64 `json:"later"`   // in the step itself, or an alternative
-	// when the last of those later messages was stored, in Unix microseconds; an older ID that has not arrived is unknown
-	UntilMicros int64 `json:"untilMicros"`
-}
-
-func (all shapes) unindexed(from trail.FlowStep, f *trail.FollowUp) (u Unindexed) {
-	for _, shape := range all {
-		m := &shape.Message
-		switch {
-		case !f.ByID():
-		case from.Has(m) && !m.Hidden() && f.MayExpectMore(m):
-			u.Earlier += shape.Count
-		case f.IsNext(m) && f.MayCarryMore(m):
-			u.Later, u.UntilMicros = u.Later+shape.Count, max(u.UntilMicros, m.AppendedMicros)
-		}
-	}
-	return u
-}
-
-// CountUnindexed checks every message of a link in a time range.
-func CountUnindexed(ctx context.Context, source trail.Flows, from trail.FlowStep, f *trail.FollowUp, p Period) (Unindexed, error) {
-	if !f.ByID() {
-		return Unindexed{}, nil
-	}
-	all, topics := shapes{}, []string{from.Topic}
-	for _, step := range f.In {
-		topics = append(topics, step.Topic)
-	}
-	err := source.StepShapes(ctx, p.FromMicros, p.ToMicros, topics, all.add)
-	return all.unindexed(from, f), err
-}
-
 // byIDMark precedes the key prefix of a link by business IDs in JSON. No key has a space, so a release that does not know the fields
 // follows nothing on such a link.
 const byIDMark = "by id:"

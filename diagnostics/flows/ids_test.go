@@ -73,7 +73,7 @@ func (w *world) StepShapes(_ context.Context, from, to int64, topics []string, v
 		if len(m.Keys) > 0 {
 			m.Keys = []string{trail.KeyField}
 		}
-		visit(&trail.StepShape{Message: *m, Count: 1})
+		visit(&trail.StepShape{Message: *m, Count: 1, FirstMicros: m.AppendedMicros})
 		return nil
 	})
 }
@@ -207,6 +207,27 @@ func TestAFewFollowUpsWithoutAKeyCount(t *testing.T) {
 	})
 	if r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]; r.Reached != 300 || r.NextIDField != "(key),orderSn" {
 		t.Errorf("got %+v", r)
+	}
+}
+
+// After the 300th order, the later step has the number in a field that is not indexed. Another kind of message never had it.
+func TestAFieldThatDisappearsMakesKeysUnknown(t *testing.T) {
+	for renamed, want := range map[bool]int{true: 0, false: 1} {
+		w := newWorld()
+		w.each(500, func(i int, at int64, id string) {
+			w.send("a", at, "orderSn="+id, "g")
+			if i < 300 {
+				w.send("b", at+w.about(20*ms), "orderSn="+id)
+			} else if renamed {
+				w.send("b", at+w.about(20*ms), "")
+			}
+			if i%7 == 0 {
+				w.send("b", at+50*ms, "shopId=1")
+			}
+		})
+		if found, err := watch(t, new(Watcher), w, w.judge); err != nil || len(found) != want {
+			t.Errorf("renamed: %v: got %+v, %v", renamed, found, err)
+		}
 	}
 }
 

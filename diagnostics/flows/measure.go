@@ -84,7 +84,7 @@ func (s *Survey) measure(l *Link) *measurement {
 		out.usual = max(out.usual, min(2*out.p99, 10*max(out.median, delays[len(delays)/4])))
 	}
 	sent := s.undeliveredKeys(l)
-	out.unindexed = s.shapes.unindexed(l.From, new(l.FollowUp()))
+	out.unindexed = s.shapes.unindexed(l.From, new(l.FollowUp()), s.shapes)
 	for i := range out.passages {
 		switch p := &out.passages[i]; {
 		case p.state != missing:

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -44,22 +45,14 @@ func (s *Sources) unfollowedByID(ctx context.Context, sel *Selection) (ids []str
 		return nil, false, selectionError(sel, err)
 	}
 	// Look for unindexed messages last, so that none of those that the search has seen is missed.
-	complete = true
-	var unknownUntil int64
-	err = s.Trail.StepShapes(ctx, sel.FromMicros, math.MaxInt64, append(sel.NextTopics(), sel.Topic), func(shape *trail.StepShape) {
-		if m := &shape.Message; q.IsNext(m) && q.MayCarryMore(m) {
-			complete, unknownUntil = false, max(unknownUntil, m.AppendedMicros)
-		} else if q.Step.Has(m) && q.MayExpectMore(m) {
-			complete = false
-		}
-	})
+	u, err := flows.CountUnindexed(ctx, s.Trail, q.Step, &q.FollowUp, flows.Period{FromMicros: sel.FromMicros, ToMicros: math.MaxInt64})
 	found := len(storedMicros)
-	maps.DeleteFunc(storedMicros, func(_ string, at int64) bool { return at <= unknownUntil })
+	maps.DeleteFunc(storedMicros, func(_ string, at int64) bool { return at <= u.UntilMicros })
 	if err == nil && found > 0 && len(storedMicros) == 0 {
 		err = invalid("some messages of %s have business IDs that are not indexed, so IDs that seem to have stopped may have arrived: "+
 			"check them with contrail message grep, and replay their messages by ID", some(sel.Next))
 	}
-	return slices.Sorted(maps.Keys(storedMicros)), complete, err
+	return slices.Sorted(maps.Keys(storedMicros)), u.Earlier+u.Later == 0, err
 }
 
 // selectionError explains the errors of a query that the user can correct.

@@ -25,7 +25,7 @@ func (unindexedTrail) Unfollowed(_ context.Context, _ trail.UnfollowedQuery, vis
 }
 
 func (u unindexedTrail) StepShapes(_ context.Context, _, _ int64, _ []string, visit func(*trail.StepShape)) error {
-	visit(&trail.StepShape{Message: trail.Message{Topic: "bookings", AppendedMicros: u.bookedMicros, IDs: trail.IDSet{State: businessid.Unscanned}}})
+	visit(&trail.StepShape{Message: trail.Message{Topic: "bookings", AppendedMicros: u.bookedMicros, IDs: trail.IDSet{State: businessid.Unscanned}}, Count: 1})
 	return nil
 }
 

@@ -112,7 +112,7 @@ func (s *Reader) StepShapes(ctx context.Context, from, to int64, topics []string
 		s.markHiddenKeys(&row.Message)
 		visit(&row)
 	}, col.Topic.To(&row.Topic), col.RealTopic.To(&row.RealTopic), col.Timing.To(&row.Timing), col.Tag.To(&row.Tag), col.IDShape.To(&shape),
-		hasKeys.To(&keyed), col.Appended.Max(&row.AppendedMicros), expr.Count(&row.Count))
+		hasKeys.To(&keyed), col.Appended.Min(&row.FirstMicros), col.Appended.Max(&row.AppendedMicros), expr.Count(&row.Count))
 }
 
 // unfollowedIDs is Unfollowed for a follow-up that involves business IDs.

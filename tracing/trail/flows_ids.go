@@ -95,6 +95,15 @@ func (f *FollowUp) MayExpectMore(m *Message) bool { return len(f.Fields) > 0 && 
 // MayCarryMore reports whether the result of Carried may be incomplete. The message may then be the follow-up of any earlier one.
 func (f *FollowUp) MayCarryMore(m *Message) bool { return mayLack(m, f.NextFields) }
 
+// CarriesField reports whether a later step's message has a value where the follow-up is expected.
+func (f *FollowUp) CarriesField(m *Message) bool {
+	if len(f.NextFields) == 0 {
+		return len(m.Keys)+len(m.IDs.Fields) > 0
+	}
+	return len(m.Keys) > 0 && hasField(f.NextFields, KeyField) ||
+		slices.ContainsFunc(m.IDs.Fields, func(field string) bool { return hasField(f.NextFields, field) })
+}
+
 // Has reports whether a message is in the step, or is a scheduled or half message for it.
 func (s FlowStep) Has(m *Message) bool {
 	return m.Destination() == s.Topic && (s.Tag == "" || m.Tag == s.Tag)
@@ -120,5 +129,6 @@ type IDSample struct {
 type StepShape struct {
 	// Message has their topics, tag, ID fields and state, and the time of the newest. It has a placeholder key if they have keys.
 	Message
-	Count uint64
+	Count       uint64
+	FirstMicros int64 // the time of the oldest
 }
