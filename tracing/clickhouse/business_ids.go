@@ -191,7 +191,7 @@ func (s *Reader) placesOfKeyOrID(ctx context.Context, q *trail.Query) (expr.Bool
 
 // hasKeyOrID returns the condition for the messages that have a query's key where its Field says.
 func (s *Reader) hasKeyOrID(ctx context.Context, q *trail.Query) (expr.Bool, error) {
-	asKey, asID := expr.False, expr.False
+	asKey := expr.False
 	if searchesKeys(q) {
 		asKey = col.Keys.Has(q.Key)
 	}
@@ -199,7 +199,7 @@ func (s *Reader) hasKeyOrID(ctx context.Context, q *trail.Query) (expr.Bool, err
 	if hash == 0 {
 		return asKey, nil
 	}
-	asID = col.IDHashes.Any(fmt.Sprintf("has($1, %d)", hash), func(h int64) bool { return h == hash })
+	asID := col.IDHashes.Any(fmt.Sprintf("has($1, %d)", hash), func(h int64) bool { return h == hash })
 	if q.Field == trail.AnyField && s.scope.HidesID == nil {
 		return expr.Or(asKey, asID), nil
 	}

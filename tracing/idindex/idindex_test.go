@@ -67,7 +67,8 @@ func TestTrailWaitsForTheKeyOnlyOnce(t *testing.T) {
 			t.Error("a query has waited for the key")
 		}
 		x := New(k, nil)
-		if x.Hasher() != nil || x.Hasher() != nil || time.Since(start) != maxKeyWait {
+		first, second := x.Hasher(), x.Hasher()
+		if first != nil || second != nil || time.Since(start) != maxKeyWait {
 			t.Errorf("the trail has waited for %v", time.Since(start))
 		}
 		<-k.done
