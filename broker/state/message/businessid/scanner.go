@@ -18,6 +18,8 @@ const (
 	maxDepth     = 32
 	maxPathBytes = 512
 	maxMembers   = 2000 // fields that may be IDs
+	// memberPathBytes is the length of a path that counts as one more member, because a new path is costly to classify.
+	memberPathBytes = 32
 	// maxCachedFields limits the paths that a Scanner remembers.
 	maxCachedFields = 4096
 )
@@ -82,9 +84,7 @@ func (s *Scanner) Scan(v message.View, rule *Rule) *Result {
 	body, truncated, err := s.inflater.Decompress(v, MaxBodyBytes)
 	if err != nil {
 		s.result.State, s.result.Irregular = Unreadable, true
-		return &s.result
-	}
-	if !s.scanProtobuf(v, body, truncated) {
+	} else if !s.scanProtobuf(v, body, truncated) {
 		s.scanBody(body, truncated)
 	}
 	s.keepBest()
@@ -111,7 +111,7 @@ const headBytes = 64
 func (s *Scanner) scanBody(body []byte, truncated bool) {
 	text := bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\ufeff")))
 	head := text[:min(len(text), headBytes)]
-	hasFields := false
+	hasFields, inProperties := false, len(s.result.IDs)
 	switch {
 	case len(text) == 0:
 		return
@@ -123,13 +123,31 @@ func (s *Scanner) scanBody(body []byte, truncated bool) {
 	}
 	isJSON := hasFields && (text[0] == '{' || text[0] == '[')
 	s.result.Irregular = s.result.Irregular || !isJSON || truncated
+	hasIDs := len(s.result.IDs) > inProperties
 	switch {
 	case hasFields && truncated:
 		s.result.State = Limited
-	case hasFields && (isJSON || len(s.result.IDs) > 0):
-	case !s.scanBare(text) && !hasFields:
+	case !isJSON && !hasIDs && s.scanBare(text):
+	case !hasFields:
+		s.result.State = Unreadable
+	case s.result.State == Complete && !hasOnlyFields(text, hasIDs):
 		s.result.State = Unreadable
 	}
+}
+
+// hasOnlyFields distinguishes a document, the result of toString or a form from free text with a colon or an equals sign, in
+// which an ID may have no name.
+func hasOnlyFields(text []byte, hasIDs bool) bool {
+	if bytes.ContainsAny(text[:1], `{<"`) {
+		return true
+	}
+	if i := bytes.IndexAny(text, "{[("); i >= 0 && bytes.ContainsAny(text[len(text)-1:], "}])") {
+		class := bytes.TrimSpace(text[:i]) // such as "Order" or "class Order"
+		if !bytes.ContainsAny(class, ":=") && bytes.Count(class, []byte(" ")) <= 1 {
+			return true
+		}
+	}
+	return !bytes.ContainsAny(text, " \t\r\n") && (hasIDs || bytes.IndexByte(text, '=') >= 0)
 }
 
 func isText(head []byte) bool {
@@ -200,7 +218,7 @@ func (s *Scanner) leave(pathBytes int) { s.path = s.path[:pathBytes] }
 
 // member adds the value of a field in the current object if the rule selects it. For an element of a list, name is empty.
 func (s *Scanner) member(name, value []byte) {
-	s.members++
+	s.members += 1 + (len(s.path)+len(name))/memberPathBytes
 	if s.members > maxMembers || len(s.path)+len(name) > maxPathBytes {
 		s.result.State = Limited
 		return
