@@ -197,6 +197,18 @@ unknown.not-indexed:
 unknown.not-indexed.next:
   en: "Scan the bodies with contrail message grep. If the list has message keys, pass --field key."
   zh: "请用 contrail message grep 扫描消息体。如果列表中是消息 Key，请指定 --field key。"
+unknown.no-field:
+  en: "No indexed message has the value, but the field is not indexed in some or all messages of this period."
+  zh: "已索引的消息中没有该值，但该时段内部分或全部消息的该字段未被索引。"
+unknown.no-field.next:
+  en: "Check the name of the field with contrail topic ids, or scan the bodies with contrail message grep."
+  zh: "请用 contrail topic ids 核对字段名，或用 contrail message grep 扫描消息体。"
+unknown.only-key:
+  en: "A message has the value as its key. The trail does not record whether the field has it too."
+  zh: "有消息以该值作为 Key，消息轨迹不会记录该字段是否也有此值。"
+unknown.only-key.next:
+  en: "Repeat the request without a field to match the keys too."
+  zh: "请不指定字段重试，以同时匹配消息 Key。"
 unknown.hidden-id:
   en: "No visible field has the value, but a masked field may have it."
   zh: "可见字段中没有该值，但已脱敏的字段中可能有。"

@@ -62,6 +62,9 @@ func (r *Reconciliation) FatesWithIDs(ctx context.Context, ids trail.IDLookups, 
 	if err == nil {
 		match.Lacking, err = r.doubtAbsence(ctx, ids, byID, match.Field)
 	}
+	if err == nil && name != "" {
+		err = r.doubtKeys(ctx, byID)
+	}
 	if err != nil {
 		return nil, match, err
 	}
@@ -120,7 +123,8 @@ func chooseField(tallies map[string]*fieldTally, name string, byKey int) ListMat
 	return match
 }
 
-// doubtAbsence makes the fates of missing values unknown if a message of the period may have one of them in a field. It returns the reason.
+// doubtAbsence makes the fates of missing values unknown if a message of the period may have one of them in a field. It returns the
+// state of such a message, unless that was scanned completely.
 func (r *Reconciliation) doubtAbsence(ctx context.Context, ids trail.IDLookups, fates []Fate, field string) (lacking businessid.State, err error) {
 	if !slices.ContainsFunc(fates, func(f Fate) bool { return f.Row == NotSent }) {
 		return "", nil
@@ -133,14 +137,44 @@ func (r *Reconciliation) doubtAbsence(ctx context.Context, ids trail.IDLookups, 
 			lacking = s.State
 		}
 	}
-	reason := NotIndexed
-	if lacking == businessid.Hidden {
+	var reason string
+	switch {
+	case lacking == businessid.Hidden:
 		reason = HiddenID
+	case lacking != "":
+		reason = NotIndexed
+	case field != "" && mayOmit(shapes, field):
+		reason = NoField
 	}
 	for i := range fates {
-		if f := &fates[i]; lacking != "" && f.Row == NotSent {
+		if f := &fates[i]; reason != "" && f.Row == NotSent {
 			*f = Fate{Key: f.Key, Outcome: Outcome{Row: Unknown, Reason: reason}}
 		}
 	}
 	return lacking, err
+}
+
+// mayOmit reports whether a field may be missing from some shapes only because the topic's rule did not select it at the time.
+func mayOmit(shapes []trail.IDShape, field string) bool {
+	has := func(s trail.IDShape) bool { return len(idmatch.Named(field, s.Fields)) > 0 }
+	lacks := func(s trail.IDShape) bool { return !has(s) }
+	return slices.ContainsFunc(shapes, lacks) && !(businessid.IsIndexedByDefault(field) && slices.ContainsFunc(shapes, has))
+}
+
+// doubtKeys makes the fates of values unknown if they were not found in a named field, but are keys. The trail omits an ID
+// that equals a key of its message.
+func (r *Reconciliation) doubtKeys(ctx context.Context, fates []Fate) error {
+	missing := map[string]*Fate{}
+	for i := range fates {
+		if f := &fates[i]; f.ID == "" && f.Messages == 0 {
+			missing[f.Key] = f
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	return r.source.WithKeys(ctx, r.keyPeriod(), slices.Collect(maps.Keys(missing)), func(key string, _ *trail.Message) error {
+		*missing[key] = Fate{Key: key, Outcome: Outcome{Row: Unknown, Reason: OnlyKey}}
+		return nil
+	})
 }

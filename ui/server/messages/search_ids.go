@@ -80,5 +80,17 @@ func (s idSearch) finish(ctx context.Context, q *trail.Query, m *trail.Matches) 
 			})
 		}
 		call.QualifyUnindexed(m.Unindexed, &m.Answer, &m.Reason)
+		if q.Field != trail.AnyField && m.Answer == trail.Nothing && s.mayBeKey(ctx, *q) {
+			m.Answer, m.Reason = trail.NotRecorded, foundAsKey
+		}
 	}
+}
+
+const foundAsKey = "a message has the value as its key, and the trail does not record whether the field has it too; search without a field"
+
+// mayBeKey reports whether a message that a query selects may have its value as a key.
+func (s idSearch) mayBeKey(ctx context.Context, q trail.Query) bool {
+	q.Field, q.Limit, q.Buckets = "", 1, -1
+	m, err := s.Reader.Search(trail.WithoutWaiting(ctx), q)
+	return err != nil || len(m.Messages) > 0
 }

@@ -66,6 +66,8 @@ export const reconciliation = {
     'delivered-then-deleted': 'Delivered, then deleted',
     incomplete: 'Gap in the trail',
     'not-indexed': 'Business IDs not indexed',
+    'no-field': 'Field not indexed',
+    'only-key': 'Found as a key',
     'hidden-id': 'Masked field',
     'not-found': 'Gap in the trail',
     unlisted: 'Filter result not recorded',

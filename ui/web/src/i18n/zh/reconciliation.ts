@@ -66,6 +66,8 @@ export const reconciliation: typeof en = {
     'delivered-then-deleted': '投递后被删除',
     incomplete: '消息轨迹有缺口',
     'not-indexed': '业务 ID 未被索引',
+    'no-field': '字段未被索引',
+    'only-key': '仅作为 Key 找到',
     'hidden-id': '字段已脱敏',
     'not-found': '消息轨迹有缺口',
     unlisted: '过滤结果未记录',
