@@ -126,7 +126,14 @@ func FieldsOf(m *trail.Message, value string, hasher *trail.IDHasher) (fields []
 }
 
 // A Match is a field in which the messages of a topic have a value.
-type Match struct{ Topic, Field string }
+type Match struct {
+	Topic, Field string
+	HasKeys      bool // the messages have keys, none of which is the value
+}
+
+// IsIncidental reports whether the messages have their own keys, and have the value in a field such as userId. An action by key must
+// not select them unless the user names the field, however long the value is.
+func (m Match) IsIncidental() bool { return m.HasKeys && RankOf(m.Field) == Other }
 
 // An AmbiguousError reports that an action needs the name of a field.
 type AmbiguousError struct{ Fields []string }
@@ -160,6 +167,9 @@ func Choose(value, name string, matches []Match) ([]string, error) {
 	// Each topic may have its own name for the value. Two names in one topic, such as orderId and parentOrderId, mean two things.
 	best := map[string]string{}
 	for _, m := range slices.SortedFunc(slices.Values(matches), func(a, b Match) int { return Compare(a.Field, b.Field) }) {
+		if m.IsIncidental() {
+			return nil, ambiguous
+		}
 		first, seen := best[m.Topic]
 		if !seen {
 			best[m.Topic] = m.Field
@@ -180,7 +190,7 @@ func Matches(messages []trail.Message, value, name string, hasher *trail.IDHashe
 			fields = fields[:min(len(fields), 1)]
 		}
 		for _, field := range fields {
-			if match := (Match{m.SentTo(), field}); field != "" && !slices.Contains(all, match) {
+			if match := (Match{m.SentTo(), field, len(m.Keys) > 0}); field != "" && !slices.Contains(all, match) {
 				all = append(all, match)
 			}
 		}

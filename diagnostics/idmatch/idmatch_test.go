@@ -33,14 +33,18 @@ func TestChoose(t *testing.T) {
 		matches     []Match
 		want        []string // nil if the value is ambiguous
 	}{
-		{"1042", "", []Match{{"a", "orderSn"}, {"b", "order.id"}}, []string{"order.id", "orderSn"}},
-		{"1042", "", []Match{{"a", "orderSn"}, {"b", "paymentId"}}, nil},
-		{"1042", "", []Match{{"a", "orderSn"}, {"a", "userId"}}, nil},
-		{"1042", "", []Match{{"a", "userId"}}, nil},
-		{"1042", "", []Match{{"a", "(body)"}}, []string{"(body)"}},
-		{"1042", "USER_ID", []Match{{"a", "orderSn"}, {"a", "buyer.userId"}}, []string{"buyer.userId"}},
-		{"SO-771042", "", []Match{{"a", "orderSn"}, {"b", "outTradeNo"}}, []string{"orderSn", "outTradeNo"}},
-		{"SO-771042", "", []Match{{"a", "orderId"}, {"a", "parentOrderId"}}, nil},
+		{"1042", "", []Match{{"a", "orderSn", false}, {"b", "order.id", false}}, []string{"order.id", "orderSn"}},
+		{"1042", "", []Match{{"a", "orderSn", false}, {"b", "paymentId", false}}, nil},
+		{"1042", "", []Match{{"a", "orderSn", false}, {"a", "userId", false}}, nil},
+		{"1042", "", []Match{{"a", "userId", false}}, nil},
+		{"1042", "", []Match{{"a", "(body)", false}}, []string{"(body)"}},
+		{"1042", "USER_ID", []Match{{"a", "orderSn", false}, {"a", "buyer.userId", false}}, []string{"buyer.userId"}},
+		{"SO-771042", "", []Match{{"a", "orderSn", false}, {"b", "outTradeNo", false}}, []string{"orderSn", "outTradeNo"}},
+		{"SO-771042", "", []Match{{"a", "orderId", false}, {"a", "parentOrderId", false}}, nil},
+		{"U-771042", "", []Match{{"a", "userId", false}}, []string{"userId"}},
+		{"U-771042", "", []Match{{"a", "userId", true}}, nil},
+		{"U-771042", "userId", []Match{{"a", "userId", true}}, []string{"userId"}},
+		{"SO-771042", "", []Match{{"a", "orderSn", true}}, []string{"orderSn"}},
 	} {
 		got, err := Choose(c.value, c.name, c.matches)
 		if _, ambiguous := errors.AsType[*AmbiguousError](err); !slices.Equal(got, c.want) || ambiguous != (c.want == nil) {

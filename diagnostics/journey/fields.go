@@ -24,6 +24,11 @@ const (
 	maxOfOther = 25
 )
 
+// Match returns the field in which the stop's message has the value.
+func (s *Stop) Match() idmatch.Match {
+	return idmatch.Match{Topic: s.Topic, Field: s.Field, HasKeys: len(s.first.Keys) > 0}
+}
+
 // SharedStops is the number of messages that are shown for a shared value.
 const SharedStops = 10
 

@@ -50,7 +50,8 @@ func (s *Sources) selectByID(ctx context.Context, p *Plan) error {
 		}
 		for _, m := range found.Messages {
 			if at := cursorOf(&m); !seen[at] {
-				seen[at], selected, matches = true, append(selected, m), append(matches, idmatch.Match{Topic: m.UserTopic(), Field: field})
+				seen[at], selected = true, append(selected, m)
+				matches = append(matches, idmatch.Match{Topic: m.UserTopic(), Field: field, HasKeys: len(m.Keys) > 0})
 			}
 		}
 	}

@@ -151,7 +151,7 @@ func lookUpIDs(c *call.Call, ctx context.Context, q trail.Query, x *journey.Expe
 	concerns := func(s journey.Stop) bool { return s.Field != "" && x.Concerns(s) }
 	// The message with the key may not have been sent yet, so the number of a user or a product must not end the wait.
 	mayCollide := func(s journey.Stop) bool {
-		return !idmatch.Distinctive(q.Key) && idmatch.RankOf(s.Field) == idmatch.Other
+		return !idmatch.Distinctive(q.Key) && idmatch.RankOf(s.Field) == idmatch.Other || concerns(s) && s.Match().IsIncidental()
 	}
 	if slices.ContainsFunc(byID.Stops, mayCollide) || slices.ContainsFunc(byID.Stops, func(s journey.Stop) bool { return s.Field == "" && x.Concerns(s) }) {
 		j.Fields = byID.Fields
@@ -160,7 +160,7 @@ func lookUpIDs(c *call.Call, ctx context.Context, q trail.Query, x *journey.Expe
 	var matches []idmatch.Match
 	for _, s := range byID.Stops {
 		if concerns(s) {
-			matches = append(matches, idmatch.Match{Topic: s.Topic, Field: s.Field})
+			matches = append(matches, s.Match())
 		}
 	}
 	if len(matches) > 0 || len(j.Stops) == 0 {
