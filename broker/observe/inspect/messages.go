@@ -63,7 +63,8 @@ type TransactionList struct {
 	GivenUp    int64         `json:"givenUpTotal"`    // total number discarded after too many checks
 	Checks     int64         `json:"checksTotal"`     // total number of transaction checks
 	Halves     []Transaction `json:"halves"`          // the oldest undecided transactions
-	// For a team user, whether the search for the user's transactions stopped at its limit, so that some may be missing.
+	// Whether some may be missing, because the search for a team user's transactions stopped at its limit, or not all keys and
+	// business IDs could be searched.
 	Incomplete bool `json:"incomplete,omitempty"`
 }
 

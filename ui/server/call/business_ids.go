@@ -132,7 +132,8 @@ func (r *IDReader) read(ctx context.Context, m *trail.Message) (stored []message
 	}
 	if m.Broker != "" && m.Topic != "" && !message.IsHoldingTopic(m.Topic) {
 		stored, err = r.c.Broker.Read(m.Broker, m.Topic, m.QueueID, m.QueueOffset, 1)
-		if len(stored) == 1 && stored[0].QueueOffset() == m.QueueOffset {
+		// If the topic was deleted and created again, another message has the offset.
+		if len(stored) == 1 && stored[0].QueueOffset() == m.QueueOffset && (m.Position == 0 || stored[0].Position() == m.Position) {
 			return stored, nil
 		}
 		stored = nil

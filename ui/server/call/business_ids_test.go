@@ -23,6 +23,8 @@ func (shortLog) Read(_, topic string, _ int32, _ int64, _ int) ([]message.View, 
 	return []message.View{v}, nil
 }
 
+func (shortLog) MessagesAt(context.Context, int64) [][]byte { return nil }
+
 type hashingTrail struct {
 	NoTrail
 	hasher *trail.IDHasher
@@ -46,6 +48,10 @@ func TestValuesOfExpiredMessagesAreReportedAsMissing(t *testing.T) {
 		if got := c.NewLabeler(PageLabelTime).Label(ctx, "orders", &rows[i]); got == nil || *got != want {
 			t.Errorf("offset %d has the label %+v, want %+v", i, got, want)
 		}
+	}
+	deleted := trail.Message{ID: "old", Broker: "a", Topic: "orders", QueueOffset: 1, Position: 50}
+	if got := c.NewLabeler(PageLabelTime).Label(ctx, "orders", &deleted); got == nil || got.Missing != businessid.Expired {
+		t.Errorf("a message from before the topic was created again has the label %+v, want it to have expired", got)
 	}
 	c.Trail = NoTrail{}
 	if got := c.NewLabeler(PageLabelTime).Label(ctx, "orders", &rows[1]); got != nil {

@@ -133,9 +133,7 @@ func (c *Call) ResolveID(ctx context.Context, q trail.Query, field string) (foun
 		}
 	}
 	c.AuditIDSearch(q.Topic, field)
-	if len(found) > 0 {
-		AuditRecord(c).Detail("key", masking.Mask) // an export records its parameters
-	}
+	AuditRecord(c).Detail("key", masking.Mask) // an export records its parameters
 	fields, err := idmatch.Choose(q.Key, field, idmatch.Matches(found, q.Key, field, hasher))
 	if field == trail.AnyField {
 		fields = append(fields, "")

@@ -3,6 +3,7 @@ package messages
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
@@ -14,10 +15,11 @@ import (
 	"github.com/contrailmq/contrail/ui/server/call"
 )
 
-// A letterPlace identifies a dead letter of one consumer group.
+// A letterPlace identifies a dead letter of one consumer group. The offset is not enough, because it starts from zero again if the
+// dead-letter topic is deleted, while the trail keeps the earlier rows.
 type letterPlace struct {
-	broker string
-	offset int64
+	broker           string
+	offset, position int64
 }
 
 // letterIDs is the result of searching a group's dead letters for a business ID. The broker's list of them has only their keys, so it
@@ -47,7 +49,7 @@ func (f *LetterQuery) findIDs(c *call.Call) error {
 	var failure error
 	err := c.Round(func(ctx context.Context) {
 		found, isKey, err := c.ResolveID(ctx, q, f.Field)
-		if p, _ := err.(*call.Problem); p != nil && p.Status >= 500 && f.Field == "" { // keys can be searched without the trail
+		if canFallBackToKeys(err, f.Field) {
 			ids.fromMicros, f.ids = time.Now().UnixMicro(), ids
 			return
 		}
@@ -55,7 +57,7 @@ func (f *LetterQuery) findIDs(c *call.Call) error {
 			return
 		}
 		for _, m := range found {
-			ids.fields[letterPlace{m.Broker, m.QueueOffset}] = m.MatchedField
+			ids.fields[letterPlace{m.Broker, m.QueueOffset, m.Position}] = m.MatchedField
 		}
 		topics := letterTopics(c, f.Group)
 		if f.Topic != "" {
@@ -66,13 +68,19 @@ func (f *LetterQuery) findIDs(c *call.Call) error {
 	return cmp.Or(err, failure)
 }
 
+// canFallBackToKeys reports whether a list from the broker can still be filtered by its keys after ResolveID has failed.
+func canFallBackToKeys(err error, field string) bool {
+	p, _ := err.(*call.Problem)
+	return p != nil && p.Status >= http.StatusInternalServerError && field == ""
+}
+
 // hasKey reports whether a dead letter has the value of f.Key. If it has it as a business ID, hasKey sets that in d.
 func (f *LetterQuery) hasKey(d *inspect.DeadLetter) bool {
 	ids := f.ids
 	if ids == nil {
 		return message.HasKey(d.Keys, f.Key)
 	}
-	if field := ids.fields[letterPlace{d.Broker, d.Offset}]; field != "" {
+	if field := ids.fields[letterPlace{d.Broker, d.Offset, d.Position}]; field != "" {
 		d.BusinessID = &trail.BusinessID{Field: field, Value: f.Key}
 		return true
 	}

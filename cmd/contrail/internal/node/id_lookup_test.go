@@ -137,9 +137,11 @@ func TestBusinessIDLookups(t *testing.T) {
 	f.checkJourneys()
 	f.checkLists()
 	f.checkActions()
+	f.checkOmittedIDs()
 	f.checkAbsence()
 	f.checkSecrecy()
 	f.checkTables()
+	f.checkReusedOffsets()
 }
 
 func (f *idFixture) checkJourneys() {
@@ -224,6 +226,42 @@ func (f *idFixture) checkActions() {
 			f.t.Errorf("%s has a business ID: %s", path, text)
 		}
 	}
+}
+
+// checkOmittedIDs checks the IDs that a completely scanned message has, but the trail does not, and those beside a key.
+func (f *idFixture) checkOmittedIDs() {
+	const ok = http.StatusOK
+	f.send("orders", "same", `{"orderSn":"SO-SAME-1","userId":"U-100234","coupon":"C-1"}`, message.PropKeys, "SO-SAME-1")
+	f.client.do(wire.UpdateConsumerOffset, "", "consumerGroup", "billing", "topic", "orders", "queueId", "0", "commitOffset", "9")
+	f.wantStops("/keys/U-100234", "same userId")
+	f.wantFates("orders", `{"keys":["SO-SAME-1","SO-NONE-1","1042"],"field":"orderSn"}`, "orderSn", "unknown", "not-sent", "once")
+	f.want(ok, "/messages?key=SO-SAME-1&field=orderSn&topic=orders", `"answer":"not-recorded"`)
+	f.want(ok, "/messages?key=SO-NONE-1&field=orderSn&topic=orders", `"answer":"nothing"`)
+	f.wantFates("orders", `{"keys":["C-1"],"field":"coupon"}`, "coupon", "unknown")
+	f.wantFates("orders", `{"keys":["1042"],"field":"ordrSn"}`, "ordrSn", "unknown")
+
+	f.want(http.StatusBadRequest, f.replay("/preview", `"by":"stored","key":"U-100234"`), "userId")
+	f.want(ok, f.replay("/preview", `"by":"stored","key":"U-100234","keyField":"userId"`), `"ids":["same"]`)
+	f.want(http.StatusConflict, "/keys/U-100234/wait?group=billing&timeout=0s", "--field userId")
+
+	f.want(ok, "/dead-letters/billing/export?format=jsonl&key=SO-SAME-2")
+	testenv.Eventually(f.t, "the export is audited", func() bool {
+		_, text := f.request("admin", "/audit?limit=1000")
+		if strings.Contains(text, "SO-SAME-2") {
+			f.t.Fatalf("the audit log has a value that was searched as a business ID: %.500s", text)
+		}
+		return strings.Contains(text, `"format":"jsonl"`)
+	})
+}
+
+// checkReusedOffsets checks that the trail's rows of deleted dead letters do not select those that now have their offsets.
+func (f *idFixture) checkReusedOffsets() {
+	f.administer("", `/topics/orders/masking {"delete":true}`)
+	f.client.do(wire.DeleteTopicInBroker, "", "topic", message.DeadPrefix+"billing")
+	m := call[api.MessageLife](f.teamFixture, "admin", "/messages/order-2").Life.Messages[0]
+	f.client.do(wire.SendMessageBack, "", "group", "billing", "delayLevel", "-1", "maxReconsumeTimes", "16", "offset", strconv.FormatInt(m.Position, 10))
+	f.want(http.StatusOK, "/dead-letters/billing?key=1042", `"uniqKey":"order-2"`, `"offset":0`)
+	f.want(http.StatusOK, "/dead-letters/billing?key=SO-DEAD-1", `"letters":[]`)
 }
 
 func (f *idFixture) checkAbsence() {
