@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -43,12 +44,17 @@ func (all shapes) unindexed(from trail.FlowStep, f *trail.FollowUp, history shap
 			workedSince = min(workedSince, shape.FirstMicros)
 		}
 	}
+	// A field that the default rule ignores is missing from the messages that were sent before the topic named it.
+	isNamed := workedSince != math.MaxInt64 &&
+		slices.ContainsFunc(f.NextFields, func(field string) bool { return !businessid.IsIndexedByDefault(field) })
 	for key, shape := range all {
 		switch m := &shape.Message; {
 		case from.Has(m) && !m.Hidden() && f.MayExpectMore(m):
 			u.Earlier += shape.Count
 		case f.IsNext(m) && (f.MayCarryMore(m) || !f.CarriesField(m) && isNew(history[key], workedSince)):
 			u.Later, u.UntilMicros = u.Later+shape.Count, max(u.UntilMicros, m.AppendedMicros)
+		case f.IsNext(m) && isNamed && !f.CarriesField(m) && shape.FirstMicros < workedSince:
+			u.Later, u.UntilMicros = u.Later+shape.Count, max(u.UntilMicros, min(m.AppendedMicros, workedSince))
 		}
 	}
 	return u
