@@ -74,7 +74,7 @@ func mayNameID(name []byte) bool {
 	if n < 3 {
 		return n == 2
 	}
-	return lastLetters[name[n-2]%32][name[n-1]%32]>>(name[n-3]%32)&1 != 0 || name[n-1] == '_'
+	return lastLetters[name[n-2]%32][name[n-1]%32]>>(name[n-3]%32)&1 != 0 || name[n-1] == '_' || isDigit(name[n-1])
 }
 
 // rankOf applies the default rule to a path, whose names are not folded.
@@ -119,6 +119,7 @@ func rankOf(path []string) rank {
 
 // cutEnding removes the ending that makes a folded name the name of an ID. ok is false if it has none.
 func cutEnding(name string) (stem string, isWeak, ok bool) {
+	name = strings.TrimRight(name, "0123456789") // as in businessKey1
 	for {
 		for _, ending := range idEndings {
 			if stem, ok = strings.CutSuffix(name, ending); ok {

@@ -60,8 +60,9 @@ type Scanner struct {
 	inflater   message.Inflater
 	fields     map[string]*field // by path
 	properties map[string]*field // by name
-	unescaped  [maxEmbedded][]byte
-	proto      protoState
+	// Buffers for unescaped text, one for each level of JSON in a string.
+	names, strings [maxEmbedded][]byte
+	proto          protoState
 
 	// The state of the current message.
 	rule    *Rule

@@ -51,6 +51,7 @@ var shapes = []struct {
 		"orderId=12 bookingRef=QXZTRW", Complete, false},
 	{`{"data":[{"order_no":"O1"}],"mysqlType":{"order_no":"varchar(32)","id":"bigint"},"sqlType":{"id":4}}`, "data[].order_no=O1", Complete, false},
 	{`{"ORD-8841":{"skuId":5},"ann@example.com":{"id":6}}`, "*.skuId=5 *.com.id=6", Complete, false},
+	{"{\"\\u8ba2\\u5355\\u53f7\":\"D1\",\"orderId\"\n\t: 2,\"businessKey1\":\"3\",\"line1\":\"4\"}", "订单号=D1 orderId=2 businessKey1=3", Complete, false},
 	{`{}`, "", Complete, false},
 	{``, "", Complete, false},
 

@@ -81,7 +81,7 @@ func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bo
 			break
 		}
 		next := i
-		for next < len(text) && text[next] == ' ' {
+		for next < len(text) && text[next] <= ' ' && (isQuoted || text[next] == ' ') {
 			next++
 		}
 		var after byte
@@ -90,7 +90,7 @@ func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bo
 		}
 		switch {
 		case (after == ':' || after == '=') && (name == nil || isQuoted):
-			name, hasFields, isJSON, i = token, true, isJSON && c == '"' && after == ':', next+1
+			name, hasFields, isJSON, i = unescape(token, &s.names[depth]), true, isJSON && c == '"' && after == ':', next+1
 			continue
 		case !isQuoted && (after == '{' || after == '[' || after == '('): // the name of a class, as in Set[1, 2]
 			isJSON = false
@@ -101,7 +101,7 @@ func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bo
 			hasFields = s.scanEmbedded(name, token, depth) || hasFields
 		case name == nil && (!inList || stack[open-1].skips), name != nil && !s.mayIndex(name):
 		case isQuoted:
-			s.member(name, s.unescape(token, depth))
+			s.member(name, unescape(token, &s.strings[depth]))
 		default:
 			s.member(name, unquoted(token))
 		}
@@ -209,17 +209,17 @@ func (s *Scanner) scanEmbedded(name, contents []byte, depth int) (hasFields bool
 	}
 	outside := len(s.path)
 	s.enter(name, false)
-	hasFields = s.scanText(s.unescape(contents, depth), false, depth+1)
+	hasFields = s.scanText(unescape(contents, &s.strings[depth]), false, depth+1)
 	s.leave(outside)
 	return hasFields
 }
 
-// unescape decodes the escapes in a string. The result is valid until the next call with the same depth.
-func (s *Scanner) unescape(contents []byte, depth int) []byte {
+// unescape decodes the escapes in a string. It reuses buffer if the string has any.
+func unescape(contents []byte, buffer *[]byte) []byte {
 	if bytes.IndexByte(contents, '\\') < 0 {
 		return contents
 	}
-	out := s.unescaped[depth][:0]
+	out := (*buffer)[:0]
 	for i := 0; i < len(contents); i++ {
 		c := contents[i]
 		if c != '\\' || i+1 == len(contents) {
@@ -238,6 +238,6 @@ func (s *Scanner) unescape(contents []byte, depth int) []byte {
 			out = append(out, c)
 		}
 	}
-	s.unescaped[depth] = out
+	*buffer = out
 	return out
 }
