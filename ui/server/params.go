@@ -27,11 +27,12 @@ import (
 //	required     set if oneOf does not allow it to be missing
 //	max          a key of namedLengths
 //	resource     for a path parameter, the kind of resource that it names in the audit log
+//	late         set if it was added to a released operation; it is then listed last, so that generated clients keep their arguments
 //
 // If the input struct has a method Resolve() error, that is called after the fields are set.
 type Parameter struct {
 	Name, Description string
-	InPath            bool
+	InPath, Late      bool
 	index             []int
 	choices           []string
 	required          bool
@@ -54,7 +55,8 @@ func parametersOf(input reflect.Type) (all []Parameter) {
 		}
 		p := Parameter{Name: cmp.Or(f.Tag.Get("path"), f.Tag.Get("query")), InPath: f.Tag.Get("path") != "", index: f.Index,
 			choices: namedChoices[f.Tag.Get("oneOf")], required: f.Tag.Get("required") != "",
-			maxBytes: cmp.Or(namedLengths[f.Tag.Get("max")], call.MaxTextBytes), resource: f.Tag.Get("resource")}
+			maxBytes: cmp.Or(namedLengths[f.Tag.Get("max")], call.MaxTextBytes), resource: f.Tag.Get("resource"),
+			Late: f.Tag.Get("late") != ""}
 		if list := f.Tag.Get("oneOf"); list != "" && p.choices == nil {
 			p.choices = strings.Split(list, ",")
 		}

@@ -87,14 +87,19 @@ func (b *builder) operation(op *server.Operation, tag string) object {
 	if op.Summary == "" {
 		o["deprecated"], o["summary"] = true, "Alias of "+basePath+template(strings.Replace(op.Path, "/alarms", "/alerts", 1))
 	}
-	var params []object
+	var params, late []object
 	for _, p := range op.Parameters {
 		param := object{"name": p.Name, "in": "query", "description": p.Description, "schema": object{"type": "string"}}
 		if p.InPath {
 			param["in"], param["required"] = "path", true
 		}
-		params = append(params, param)
+		if p.Late {
+			late = append(late, param)
+		} else {
+			params = append(params, param)
+		}
 	}
+	params = append(params, late...)
 	if params != nil {
 		o["parameters"] = params
 	}

@@ -19,7 +19,7 @@ import (
 
 // ByField names the field in which a key is searched.
 type ByField struct {
-	Field string `query:"field" doc:"Search the value only as the business ID in this field, such as orderSn. (key) means only the message keys, and * all fields. By default, keys and the fields of orders come first."`
+	Field string `query:"field" late:"true" doc:"Search the value only as the business ID in this field, such as orderSn. (key) means only the message keys, and * all fields. By default, keys and the fields of orders come first."`
 }
 
 // SearchesIDs reports whether a value is also searched as a business ID, given the field that the user has named. It is an error
