@@ -198,11 +198,11 @@ unknown.not-indexed.next:
   en: "Scan the bodies with contrail message grep. If the list has message keys, pass --field key."
   zh: "请用 contrail message grep 扫描消息体。如果列表中是消息 Key，请指定 --field key。"
 unknown.no-field:
-  en: "No indexed message has the value, but the field is not indexed in some or all messages of this period."
-  zh: "已索引的消息中没有该值，但该时段内部分或全部消息的该字段未被索引。"
+  en: "The value was not found, but some messages of this period may have it in a field that is not indexed or was not matched."
+  zh: "未找到该值，但该时段内部分消息可能在未被索引或未参与匹配的字段中含有它。"
 unknown.no-field.next:
-  en: "Check the name of the field with contrail topic ids, or scan the bodies with contrail message grep."
-  zh: "请用 contrail topic ids 核对字段名，或用 contrail message grep 扫描消息体。"
+  en: "See the indexed fields with contrail topic ids and name one with --field, or scan the bodies with contrail message grep. If the list has message keys, pass --field key."
+  zh: "请用 contrail topic ids 查看已索引的字段并用 --field 指定，或用 contrail message grep 扫描消息体。如果列表中是消息 Key，请指定 --field key。"
 unknown.only-key:
   en: "A message has the value as its key. The trail does not record whether the field has it too."
   zh: "有消息以该值作为 Key，消息轨迹不会记录该字段是否也有此值。"
@@ -273,7 +273,7 @@ cli.keys:
   en: "Looked up {n:count|key|keys}{column:if|cli.column}."
   zh: "已查询 {n:number} 个 Key{column:if|cli.column}。"
 cli.field:
-  en: "They were matched as business IDs in the field {field}."
+  en: "They were matched as business IDs in {field}."
   zh: "已按字段 {field} 中的业务 ID 匹配。"
 cli.other-fields:
   en: "Some of the values also occur in {fields}. To match by another field, pass --field."

@@ -80,6 +80,9 @@ func subjectOf(field string) string {
 	return ""
 }
 
+// SameSubject reports whether two fields are names for the same kind of thing, such as orderSn and order_no.
+func SameSubject(a, b string) bool { return subjectOf(a) == subjectOf(b) }
+
 // Named returns those of fields that a user means by a name. Unless one has exactly that name, letter case, separators and the outer
 // objects do not matter. trail.AnyField names all of them.
 func Named(name string, fields []string) []string {

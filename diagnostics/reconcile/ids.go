@@ -13,14 +13,17 @@ import (
 
 // A ListMatch describes how a list of values was matched.
 type ListMatch struct {
-	Field       string   // of the business IDs; empty if only keys have matched
+	Fields      []string // of the business IDs, the best first; empty if only keys have matched
 	OtherFields []string // those that also have some of the values, the best first
 	SearchedIDs bool
 	Lacking     businessid.State // why some fates are unknown, or ""
+
+	onlyKeyless bool // the list is mostly one of keys, so a message with keys matches only by those
 }
 
 // FatesWithIDs is like Fates for values that may be keys or business IDs. name is the field that the user has named, if any. Without
-// one, a value that is a key keeps its fate, and the others are looked up in the field that has most of them.
+// one, a value that is a key keeps its fate. The others are looked up in the field that has most of them, and in the fields with
+// the same subject.
 func (r *Reconciliation) FatesWithIDs(ctx context.Context, ids trail.IDLookups, values []string, name string) (fates []Fate, match ListMatch, err error) {
 	var missing []string
 	if name == "" || name == trail.AnyField {
@@ -44,26 +47,23 @@ func (r *Reconciliation) FatesWithIDs(ctx context.Context, ids trail.IDLookups, 
 		return nil, match, err
 	}
 	byKey := len(values) - len(missing)
-	match = chooseField(tallies, name, byKey)
-	if match.Field == "" && byKey > 0 { // it is a list of keys
-		return fates, match, nil
-	}
+	match = chooseFields(tallies, name, byKey)
 	byID, err := r.fatesOf(ctx, missing, func(q trail.LedgerQuery, visit func(string, *trail.Message) error) error {
-		if tallies[match.Field] == nil {
+		if len(match.Fields) == 0 || tallies[match.Fields[0]] == nil {
 			return nil
 		}
 		return ids.WithIDs(ctx, q, missing, func(value, field string, m *trail.Message) error {
-			if field != match.Field {
+			if field != match.fieldIn(&m.IDs) || match.onlyKeyless && len(m.Keys) > 0 {
 				return nil
 			}
 			return visit(value, m)
 		})
 	})
-	if err == nil {
-		match.Lacking, err = r.doubtAbsence(ctx, ids, byID, match.Field)
-	}
 	if err == nil && name != "" {
-		err = r.doubtKeys(ctx, byID)
+		byKey, err = r.doubtKeys(ctx, byID)
+	}
+	if err == nil {
+		err = r.doubtAbsence(ctx, ids, byID, &match, byKey > 0)
 	}
 	if err != nil {
 		return nil, match, err
@@ -76,9 +76,22 @@ func (r *Reconciliation) FatesWithIDs(ctx context.Context, ids trail.IDLookups, 
 	return fates, match, nil
 }
 
+// fieldIn returns the best of the matched fields that a message has, or "". Only that one counts, because orderId and orderSn in
+// the same message are two different numbers.
+func (match *ListMatch) fieldIn(ids *trail.IDSet) string {
+	for _, field := range match.Fields {
+		if slices.Contains(ids.Fields, field) {
+			return field
+		}
+	}
+	return ""
+}
+
 // A fieldTally describes the matches of a list in one field.
 type fieldTally struct {
-	values map[string]bool
+	values    map[string]bool
+	inKeyless bool // a value has matched in a message without keys
+	hasShort  bool // a value that has matched is not distinctive
 	// mayCollide is set if a short value has matched in a message that has keys. The list may then be one of such keys.
 	mayCollide bool
 }
@@ -89,14 +102,17 @@ func (r *Reconciliation) tallyFields(ctx context.Context, ids trail.IDLookups, v
 		if tallies[field] == nil {
 			tallies[field] = &fieldTally{values: map[string]bool{}}
 		}
-		t := tallies[field]
-		t.values[value], t.mayCollide = true, t.mayCollide || len(m.Keys) > 0 && !idmatch.Distinctive(value)
+		t, isShort, hasKeys := tallies[field], !idmatch.Distinctive(value), len(m.Keys) > 0
+		t.values[value] = true
+		t.inKeyless = t.inKeyless || !hasKeys
+		t.hasShort = t.hasShort || isShort
+		t.mayCollide = t.mayCollide || hasKeys && isShort
 		return nil
 	})
 }
 
-// chooseField returns the field for the values of a list that are not keys. byKey is the number of the others.
-func chooseField(tallies map[string]*fieldTally, name string, byKey int) ListMatch {
+// chooseFields returns the fields for the values of a list that are not keys. byKey is the number of the others.
+func chooseFields(tallies map[string]*fieldTally, name string, byKey int) ListMatch {
 	// Users and products also have small numbers, so a field of orders wins unless another has twice as many values.
 	score := func(field string) int {
 		if idmatch.RankOf(field) > idmatch.Other {
@@ -105,65 +121,85 @@ func chooseField(tallies map[string]*fieldTally, name string, byKey int) ListMat
 		return len(tallies[field].values)
 	}
 	fields := slices.SortedFunc(maps.Keys(tallies), func(a, b string) int { return cmp.Or(cmp.Compare(score(b), score(a)), idmatch.Compare(a, b)) })
-	eligible := slices.DeleteFunc(slices.Clone(fields), func(field string) bool {
-		t, isOrder := tallies[field], idmatch.RankOf(field) == idmatch.Order
-		if byKey > 0 { // the missing keys of a list of keys must stay missing
-			return !isOrder || t.mayCollide && len(t.values) <= byKey
+	isEligible := func(field string) bool {
+		t, rank := tallies[field], idmatch.RankOf(field)
+		switch {
+		case byKey == 0:
+			return rank == idmatch.Order || !t.mayCollide
+		case rank == idmatch.Order: // the missing keys of a list of keys must stay missing
+			return t.inKeyless || len(t.values) > byKey
 		}
-		return !isOrder && t.mayCollide
-	})
-	if name != "" {
-		eligible = append(idmatch.Named(name, fields), name)
+		return rank == idmatch.Own && t.inKeyless && !t.hasShort
 	}
 	match := ListMatch{SearchedIDs: true}
-	if len(eligible) > 0 {
-		match.Field = eligible[0]
+	if name != "" {
+		if match.Fields = idmatch.Named(name, fields); len(match.Fields) == 0 {
+			match.Fields = []string{name}
+		}
+	} else if i := slices.IndexFunc(fields, isEligible); i >= 0 {
+		best := fields[i]
+		match.Fields = slices.DeleteFunc(slices.Clone(fields[i:]), func(field string) bool { return !idmatch.SameSubject(field, best) })
+		match.onlyKeyless = len(tallies[best].values) <= byKey
 	}
-	match.OtherFields = slices.DeleteFunc(fields, func(field string) bool { return field == match.Field })
+	match.OtherFields = slices.DeleteFunc(fields, func(field string) bool { return slices.Contains(match.Fields, field) })
 	return match
 }
 
-// doubtAbsence makes the fates of missing values unknown if a message of the period may have one of them in a field. It returns the
-// state of such a message, unless that was scanned completely.
-func (r *Reconciliation) doubtAbsence(ctx context.Context, ids trail.IDLookups, fates []Fate, field string) (lacking businessid.State, err error) {
-	if !slices.ContainsFunc(fates, func(f Fate) bool { return f.Row == NotSent }) {
-		return "", nil
+// doubtAbsence makes the fates of missing values unknown if a message of the period may have one of them, and sets match.Lacking.
+// hasKeys reports whether some values of the list are keys.
+func (r *Reconciliation) doubtAbsence(ctx context.Context, ids trail.IDLookups, fates []Fate, match *ListMatch, hasKeys bool) error {
+	// A scheduled or uncommitted message explains the absence by itself.
+	isAbsent := func(f Fate) bool { return f.Row == NotSent && (f.Reason == Never || f.Reason == OtherPeriod) }
+	if !slices.ContainsFunc(fates, isAbsent) {
+		return nil
 	}
 	shapes, err := ids.IDShapes(ctx, r.period)
-	for _, s := range shapes {
-		// If nothing has matched and a topic has only keys to offer, the list is taken to be one of keys.
-		hasOnlyKeys := field == "" && s.HasKeys && (s.State == businessid.Disabled || s.State == businessid.Unreadable || s.State == businessid.Withheld)
-		if s.MayLack(field) && !hasOnlyKeys && (lacking == "" || lacking == businessid.Hidden) {
-			lacking = s.State
-		}
+	if err != nil {
+		return err
 	}
 	var reason string
-	switch {
-	case lacking == businessid.Hidden:
-		reason = HiddenID
-	case lacking != "":
-		reason = NotIndexed
-	case field != "" && mayOmit(shapes, field):
-		reason = NoField
-	}
+	reason, match.Lacking = match.doubt(shapes, hasKeys)
 	for i := range fates {
-		if f := &fates[i]; reason != "" && f.Row == NotSent {
+		if f := &fates[i]; reason != "" && isAbsent(*f) {
 			*f = Fate{Key: f.Key, Outcome: Outcome{Row: Unknown, Reason: reason}}
 		}
 	}
-	return lacking, err
+	return nil
 }
 
-// mayOmit reports whether a field may be missing from some shapes only because the topic's rule did not select it at the time.
-func mayOmit(shapes []trail.IDShape, field string) bool {
-	has := func(s trail.IDShape) bool { return len(idmatch.Named(field, s.Fields)) > 0 }
-	lacks := func(s trail.IDShape) bool { return !has(s) }
-	return slices.ContainsFunc(shapes, lacks) && !(businessid.IsIndexedByDefault(field) && slices.ContainsFunc(shapes, has))
+// doubt returns the reason why messages of some shapes may have a value that was not found, or "" if each of them is known to have
+// another. lacking is the state of such a message, unless it was scanned completely.
+func (match *ListMatch) doubt(shapes []trail.IDShape, hasKeys bool) (reason string, lacking businessid.State) {
+	// If no field has matched, the list is taken to be one of keys.
+	keysIdentify := hasKeys || len(match.Fields) == 0
+	onlyKeysCount := match.onlyKeyless || len(match.Fields) == 0
+	for _, s := range shapes {
+		field := match.fieldIn(&s.IDSet)
+		if field == "" && len(match.Fields) > 0 { // a field that the user has named may have matched no value, and have another spelling
+			field = append(idmatch.Named(match.Fields[0], s.Fields), "")[0]
+		}
+		switch {
+		case s.HasKeys && onlyKeysCount:
+		case s.MayLack(field):
+			if lacking == "" || lacking == businessid.Hidden {
+				lacking = s.State
+			}
+		case field == "" && !(s.HasKeys && keysIdentify):
+			reason = NoField
+		}
+	}
+	switch lacking {
+	case "":
+		return reason, ""
+	case businessid.Hidden:
+		return HiddenID, lacking
+	}
+	return NotIndexed, lacking
 }
 
-// doubtKeys makes the fates of values unknown if they were not found in a named field, but are keys. The trail omits an ID
-// that equals a key of its message.
-func (r *Reconciliation) doubtKeys(ctx context.Context, fates []Fate) error {
+// doubtKeys makes the fates of values unknown if they were not found in a named field, but are keys, and returns their number. The
+// trail omits an ID that equals a key of its message.
+func (r *Reconciliation) doubtKeys(ctx context.Context, fates []Fate) (n int, err error) {
 	missing := map[string]*Fate{}
 	for i := range fates {
 		if f := &fates[i]; f.ID == "" && f.Messages == 0 {
@@ -171,10 +207,14 @@ func (r *Reconciliation) doubtKeys(ctx context.Context, fates []Fate) error {
 		}
 	}
 	if len(missing) == 0 {
-		return nil
+		return 0, nil
 	}
-	return r.source.WithKeys(ctx, r.keyPeriod(), slices.Collect(maps.Keys(missing)), func(key string, _ *trail.Message) error {
-		*missing[key] = Fate{Key: key, Outcome: Outcome{Row: Unknown, Reason: OnlyKey}}
+	err = r.source.WithKeys(ctx, r.keyPeriod(), slices.Collect(maps.Keys(missing)), func(key string, _ *trail.Message) error {
+		if f := missing[key]; f.Reason != OnlyKey {
+			*f = Fate{Key: key, Outcome: Outcome{Row: Unknown, Reason: OnlyKey}}
+			n++
+		}
 		return nil
 	})
+	return n, err
 }

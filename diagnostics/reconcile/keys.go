@@ -29,7 +29,7 @@ const (
 	Uncommitted = "uncommitted"  // Not sent: a transaction is open, was rolled back or was discarded
 	NotFound    = "not-found"    // Unknown: the trail has no message with the key, but has a gap
 	NotIndexed  = "not-indexed"  // Unknown: no indexed message has the value, but the period has messages whose business IDs are not indexed
-	NoField     = "no-field"     // Unknown: the field is not indexed in some or all messages of the period
+	NoField     = "no-field"     // Unknown: some messages of the period have neither a key nor the matched field, and may have the value in another
 	OnlyKey     = "only-key"     // Unknown: a message has the value as its key, so the trail does not record whether the named field has it too
 	HiddenID    = "hidden-id"    // Unknown: no visible field has the value, but a masked one may
 )

@@ -80,10 +80,10 @@ func (s *Reader) withIDs(ctx context.Context, q trail.LedgerQuery, values []stri
 	var m trail.Message
 	var row storedIDs
 	visitIDs := func() (err error) {
-		ids := d.decode(&m, &row)
-		for i, hash := range ids.Hashes {
+		m.IDs = d.decode(&m, &row)
+		for i, hash := range m.IDs.Hashes {
 			if value := wanted[hash]; err == nil && value != "" {
-				err = visit(value, ids.Fields[i], &m)
+				err = visit(value, m.IDs.Fields[i], &m)
 			}
 		}
 		return err

@@ -14,7 +14,7 @@ type IDLookups interface {
 	// CountByField counts the stored copies that have q.Key as a business ID, by topic and field. It ignores q.Field and q.Group.
 	CountByField(ctx context.Context, q Query) ([]FieldCount, error)
 	// WithIDs is like Ledger.WithKeys for business IDs. It visits a message once for each field that has one of the values, and
-	// also sets its Keys.
+	// also sets its Keys and IDs.
 	WithIDs(ctx context.Context, q LedgerQuery, values []string, visit func(value, field string, m *Message) error) error
 	// IDShapes describes the IDs of the messages that a topic stored in a period.
 	IDShapes(ctx context.Context, q LedgerQuery) ([]IDShape, error)

@@ -67,7 +67,7 @@ type KeyFates struct {
 	// number of keys with each fate, in the field messages; the fates are the rows of a statement, and not-sent
 	Totals      []reconcile.RowTotal `json:"totals"`
 	Fates       []KeyFate            `json:"fates"`                 // one for each distinct key, in the order of the list
-	Field       string               `json:"field,omitempty"`       // the field in which values were matched as business IDs; absent if only keys were
+	Field       string               `json:"field,omitempty"`       // the fields in which values were matched as business IDs, separated by commas; absent if only keys were
 	OtherFields []string             `json:"otherFields,omitempty"` // other fields that have some of the values, the best first
 	// The period and the reason, if fates are unknown because business IDs could not be searched.
 	Unindexed []trail.UnindexedRange `json:"unindexed,omitempty"`

@@ -47,13 +47,14 @@ func keyFates(c *call.Call, in *pairRange, b *api.KeyList, timeout time.Duration
 	if err != nil {
 		return nil, reconcileFailed(ctx, err)
 	}
+	matched := strings.Join(match.Fields, ", ")
 	if match.SearchedIDs {
-		c.AuditIDSearch(in.Topic, match.Field)
+		c.AuditIDSearch(in.Topic, matched)
 	}
 	h := r.Header()
 	out := &api.KeyFates{FromMicros: h.FromMicros, ToMicros: h.ToMicros, AsOfMicros: h.AsOfMicros, Column: list.Column,
 		Duplicates: list.Duplicates, IgnoredRows: list.Ignored, Totals: reconcile.Totals(fates),
-		Fates: make([]api.KeyFate, len(fates)), Field: match.Field, OtherFields: match.OtherFields}
+		Fates: make([]api.KeyFate, len(fates)), Field: matched, OtherFields: match.OtherFields}
 	if match.Lacking != "" {
 		out.Unindexed = []trail.UnindexedRange{{Topic: h.Topic, Reason: match.Lacking, FromMicros: h.FromMicros, ToMicros: h.ToMicros}}
 	}

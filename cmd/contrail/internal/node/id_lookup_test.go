@@ -142,6 +142,7 @@ func TestBusinessIDLookups(t *testing.T) {
 	f.checkSecrecy()
 	f.checkTables()
 	f.checkReusedOffsets()
+	f.checkMixedTopics()
 }
 
 func (f *idFixture) checkJourneys() {
@@ -192,9 +193,10 @@ func (f *idFixture) checkLists() {
 	f.want(ok, "/reconciliation/export?topic=orders&group=billing&format=csv", longOrder+",once")
 
 	f.wantFates("orders", `{"keys":["1042","1043","`+longOrder+`","SO-DEAD-1","SO-LATER-1","9999"]}`, "orderSn",
-		"once", "once", "once", "dead", "not-sent", "not-sent")
-	f.wantFates("orders", `{"keys":["2001","9"]}`, "", "once", "not-sent") // 9 is only a user
-	f.wantFates("orders", `{"keys":["9","1043"],"field":"userId"}`, "userId", "once", "not-sent")
+		"once", "once", "once", "dead", "not-sent", "unknown") // one message has no orderSn
+	f.wantFates("orders", `{"keys":["2001","9"]}`, "", "once", "unknown") // 9 is only a user, but most messages have no key
+	f.wantFates("orders", `{"keys":["2001","1042","9999"]}`, "orderSn", "once", "once", "not-sent")
+	f.wantFates("orders", `{"keys":["9","1043"],"field":"userId"}`, "userId", "once", "unknown")
 	f.wantFates("orders", `{"keys":["1042"],"field":"key"}`, "", "not-sent")
 	f.wantFates("notes", `{"keys":["SO-NOTE-1"]}`, "", "unknown")
 }
@@ -278,7 +280,8 @@ func (f *idFixture) checkAbsence() {
 	f.want(ok, "/explain?what=SO-LARGE-1", "is unknown", " orders SO-LARGE-1")
 	f.want(ok, f.replay("/preview", `"key":"SO-LARGE-1"`), `"unindexed"`)
 	f.wantFates("orders", `{"keys":["1042","SO-LARGE-1"]}`, "orderSn", "once", "unknown")
-	f.wantFates("orders", `{"keys":["2001","2002"]}`, "", "once", "not-sent")
+	f.wantFates("orders", `{"keys":["2001","2002"]}`, "", "once", "unknown")
+	f.wantFates("orders", `{"keys":["2001","2002"],"field":"key"}`, "", "once", "not-sent")
 }
 
 // times matches the parts of a response that differ from one request to the next.

@@ -1,0 +1,63 @@
+//go:build integration
+
+package node
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// addTopic creates a topic that the group billing subscribes to, and sends messages to it. Each is a body and its keys.
+func (f *idFixture) addTopic(topic, settings string, messages ...[2]string) {
+	f.administer("", fmt.Sprintf(`/definitions/apply {"mode":"create","topics":[{"name":%q,"queues":1%s}]}`, topic, settings))
+	f.client.join("biller", "billing", topic)
+	for i, m := range messages {
+		var keys []string
+		if m[1] != "" {
+			keys = []string{message.PropKeys, m[1]}
+		}
+		f.send(topic, fmt.Sprint(topic, "-", i), m[0], keys...)
+	}
+}
+
+// wantFound checks the fields of a list, and for each value "found" or the reason why it was not.
+func (f *idFixture) wantFound(topic, list, fields string, want ...string) {
+	f.t.Helper()
+	testenv.Await(f.t, topic+" "+list, func() error { // the period may end just before the newest message
+		out := call[api.KeyFates](f.teamFixture, "admin", "/reconciliation/keys?group=billing&topic="+topic+"&from="+f.from+" "+list)
+		var got []string
+		for _, fate := range out.Fates {
+			if fate.Messages > 0 {
+				fate.Reason = "found"
+			}
+			got = append(got, fate.Reason)
+		}
+		if out.Field != fields || !slices.Equal(got, want) {
+			return fmt.Errorf("got %q in %q, want %q in %q", got, out.Field, want, fields)
+		}
+		return nil
+	})
+}
+
+// checkMixedTopics reconciles topics whose messages do not all have the order number in the same place.
+func (f *idFixture) checkMixedTopics() {
+	f.addTopic("renamed", "", [][2]string{{`{"orderSn":501}`}, {`{"orderSn":502,"orderNo":504}`}, {`{"orderNo":503}`}, {`{"orderSn":505}`}}...)
+	f.wantFound("renamed", `{"keys":["501","502","503","504","505"]}`, "orderSn, orderNo", "found", "found", "found", "never", "found")
+	f.wantFound("renamed", `{"keys":["501","503"],"field":"orderSn"}`, "orderSn", "found", "no-field")
+
+	f.addTopic("unindexed", "", [][2]string{{`{"businessKey1":"601","userId":3}`}}...)
+	f.wantFound("unindexed", `{"keys":["601"]}`, "", "no-field")
+
+	f.addTopic("some-keys", "", [][2]string{{`{}`, "701"}, {`{"orderSn":702}`}}...)
+	f.wantFound("some-keys", `{"keys":["701","702","703"]}`, "orderSn", "found", "found", "never")
+	f.send("some-keys", "text", "free text about 703")
+	f.wantFound("some-keys", `{"keys":["701","703"]}`, "", "found", "not-indexed")
+
+	f.addTopic("all-keys", "", [][2]string{{`{"parentOrderId":"SO-800002"}`, "SO-800001"}, {"free text", "SO-800003"}}...)
+	f.wantFound("all-keys", `{"keys":["SO-800001","SO-800002","SO-800004"]}`, "", "found", "never", "never")
+	f.wantFound("all-keys", `{"keys":["SO-800004"]}`, "", "never")
+}
