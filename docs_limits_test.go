@@ -378,6 +378,7 @@ var limits = []struct {
 		{"Live streams", "ui/server/call.MaxSubscribers", plain},
 		{"Duration of an ordinary request", "ui/server/call.RequestTimeout", plain},
 		{"Duration of other exports", "ui/server/call.StreamTimeout", plain},
+		{"Duration of those that list business IDs", "ui/server/call.LabeledExportTimeout", plain},
 		{"Memory of a query of the trail, for each GiB of a larger embedded engine", "tracing/clickhouse.defaultQueryMemory", inBytes},
 		{"Newest rows of the trail that one node sends another for a query; with more, it writes them first",
 			"tracing/replicas.maxHeldResponse", inBytes},

@@ -21,3 +21,6 @@ topics: {en: "{topics}{more:nonzero|more-topics}", zh: "主题 {topics} {more:no
 more-topics: {en: " and {more:count|other topic|other topics}", zh: "及另外 {more:number} 个主题"}
 every-topic: {en: "all topics", zh: "所有主题"}
 scan: {en: "To scan the bodies, run: {command}", zh: "如需扫描消息体，请运行：{command}"}
+only-keys:
+  en: "Only keys were matched. The value also occurs in {fields}; to match it there, pass --field {field}."
+  zh: "只匹配了 Key。该值也出现在 {fields} 中，如需按字段匹配，请指定 --field {field}。"

@@ -52,6 +52,8 @@ type DeadLetters struct {
 	DeletesAt int64 `json:"deletesAt,omitempty"`
 	// Where business IDs could not be searched; only if no dead letter has the requested key.
 	Unindexed []trail.UnindexedRange `json:"unindexed,omitempty"`
+	// The fields that have the requested key as a business ID, if it was matched only with keys because it is ambiguous.
+	OtherFields []string `json:"otherFields,omitempty"`
 }
 
 // LetterRef identifies one dead letter of a consumer group.
@@ -299,6 +301,9 @@ type TailedLine struct {
 // TruncatedTrailer is the HTTP trailer of an export. If it is not empty, it holds the URL-encoded reason why the file
 // ends before the last dead letter.
 const TruncatedTrailer = "Contrail-Truncated"
+
+// HintTrailer is the HTTP trailer that holds URL-encoded advice on the filter of a complete export.
+const HintTrailer = "Contrail-Hint"
 
 // OmittedHeader is the response header that lists the broker groups of which the node reaches no replica. Their topics,
 // backlog and dead letters are missing from its responses.

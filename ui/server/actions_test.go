@@ -385,7 +385,7 @@ func TestExportsAsCSV(t *testing.T) {
 		t.Fatal("the file does not start with a byte order mark")
 	}
 	rows, err := csv.NewReader(w.Body).ReadAll()
-	if err != nil || len(rows) != 9 || !reflect.DeepEqual(rows[0], append(slices.Clone(messages.ExportColumns), "reason")) ||
+	if err != nil || len(rows) != 9 || !reflect.DeepEqual(rows[0], append(slices.Clone(messages.ExportColumns), "reason", "businessId")) ||
 		rows[1][len(messages.ExportColumns)] != message.DeadFailed {
 		t.Fatalf("%v %q", err, rows)
 	}

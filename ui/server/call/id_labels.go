@@ -19,6 +19,9 @@ const (
 	ExportLabelTime = time.Minute
 )
 
+// LabeledExportTimeout limits an export that shows IDs. Reading them does not reduce the time for the rest.
+const LabeledExportTimeout = StreamTimeout + ExportLabelTime
+
 // A Labeler finds the business ID that a list shows for a message without keys. It is not safe for concurrent use.
 type Labeler struct {
 	*IDReader

@@ -106,37 +106,64 @@ func AmbiguousProblem(err error) error {
 // maxResolved limits the stored copies that ResolveID reads.
 const maxResolved = 20_000
 
-// ResolveID returns the copies that q selects by a business ID, for a list that is not read from the trail. isKey reports that
-// the value must be matched as a key instead: the index is off, or a copy has that key and the user has named no field.
-func (c *Call) ResolveID(ctx context.Context, q trail.Query, field string) (found []trail.Message, isKey bool, err error) {
-	if ok, err := c.SearchesIDs(q.Key, field); !ok {
-		return nil, true, err
+// A Resolution tells a read-only filter how to match a value.
+type Resolution struct {
+	// IsKey reports that the value must be matched as a key: the index is off, or the user has named no field and the value is
+	// a key or is ambiguous.
+	IsKey  bool
+	Copies []trail.Message // those that have the value as a business ID, unless IsKey is set
+	// OtherFields lists the fields that have an ambiguous value, the best first.
+	OtherFields []string
+}
+
+// Hint returns a sentence about r.OtherFields, or "" if there are none.
+func (r *Resolution) Hint() string {
+	if len(r.OtherFields) == 0 {
+		return ""
 	}
+	return idmatch.Section.Text(catalog.Locale{}, "only-keys", catalog.Values("fields", Clip(strings.Join(r.OtherFields, ", ")), "field", Clip(r.OtherFields[0])))
+}
+
+// ResolveID finds the copies that q selects by a business ID, for a list that is not read from the trail. Unlike an action, a filter
+// does not reject an ambiguous value, because a script may be looking for a key that is absent.
+func (c *Call) ResolveID(ctx context.Context, q trail.Query, field string) (Resolution, error) {
+	if ok, err := c.SearchesIDs(q.Key, field); !ok {
+		return Resolution{IsKey: true}, err
+	}
+	var found []trail.Message
+	tooMany := false
 	hasher := c.Trail.IDHasher()
 	q.Field, q.Limit, q.Buckets = trail.AnyField, MaxLimit, -1
-	for {
+	for !tooMany {
 		m, err := VisibleTrail{Reader: c.Trail}.Search(trail.ForLookup(ctx), q)
 		if err != nil || m.Answer == trail.Failed {
-			return nil, false, &Problem{Status: http.StatusServiceUnavailable, Title: "cannot search the business IDs",
+			return Resolution{}, &Problem{Status: http.StatusServiceUnavailable, Title: "cannot search the business IDs",
 				Detail: Clip(cmp.Or(m.Reason, CauseText(err))), Next: "try again, or search only the keys with field=(key)", Cause: err}
 		}
 		if field == "" && slices.ContainsFunc(m.Messages, func(m trail.Message) bool { return m.MatchedField == "" }) {
-			return nil, true, nil
+			return Resolution{IsKey: true}, nil
 		}
 		found, q.Before = append(found, m.Messages...), m.Next
 		if m.Next == "" {
 			break
 		}
-		if len(found) >= maxResolved {
-			return nil, false, &Problem{Status: http.StatusUnprocessableEntity, Title: "too many messages have this business ID",
-				Detail: fmt.Sprintf("the limit is %d", maxResolved), Next: "choose a shorter time range"}
-		}
+		tooMany = len(found) >= maxResolved
 	}
 	c.AuditIDSearch(q.Topic, field)
 	AuditRecord(c).Detail("key", masking.Mask) // an export records its parameters
+	if tooMany && field != "" {
+		return Resolution{}, &Problem{Status: http.StatusUnprocessableEntity, Title: "too many messages have this business ID",
+			Detail: fmt.Sprintf("the limit is %d", maxResolved), Next: "choose a shorter time range"}
+	}
 	fields, err := idmatch.Choose(q.Key, field, idmatch.Matches(found, q.Key, field, hasher))
+	if ambiguous, ok := errors.AsType[*idmatch.AmbiguousError](err); ok {
+		return Resolution{IsKey: true, OtherFields: ambiguous.Fields}, nil
+	}
+	if tooMany {
+		return Resolution{IsKey: true, OtherFields: fields}, nil
+	}
 	if field == trail.AnyField {
 		fields = append(fields, "")
 	}
-	return idmatch.Select(found, q.Key, fields, hasher), false, AmbiguousProblem(err)
+	return Resolution{Copies: idmatch.Select(found, q.Key, fields, hasher)}, err
 }

@@ -43,6 +43,13 @@ func (d *Download) Truncated(reason string) {
 	d.c.Echo.Response().Header().Set(api.TruncatedTrailer, url.QueryEscape(reason))
 }
 
+// Hint sends advice in a trailer, unless text is empty.
+func (d *Download) Hint(text string) {
+	if text != "" {
+		d.c.Echo.Response().Header().Set(http.TrailerPrefix+api.HintTrailer, url.QueryEscape(text))
+	}
+}
+
 // A Stream is the output of an operation that responds with JSON lines or server-sent events.
 type Stream[T any] struct {
 	c         *Call

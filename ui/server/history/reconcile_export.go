@@ -22,7 +22,7 @@ const maxReconcileExport = 1_000_000
 
 var (
 	reconciledColumns = []string{"keys", "row", "reason", "times", "replayed", "gap", "id", "tag", "storedAt", "broker",
-		"queueId", "queueOffset"}
+		"queueId", "queueOffset", "businessId"}
 	fateColumns = []string{"key", "fate", "reason", "messages", "times", "replayed", "gap", "id", "storedAt"}
 )
 
@@ -38,7 +38,7 @@ func ExportReconciliation(c *call.Call, in *rowExport, file *call.Download) erro
 	if err := cmp.Or(c.MayReadNamed(in.Topic), err); err != nil {
 		return err
 	}
-	ctx, r, err := openReconciliation(c, &in.pairRange, call.StreamTimeout)
+	ctx, r, err := openReconciliation(c, &in.pairRange, call.LabeledExportTimeout)
 	if err != nil {
 		return err
 	}
@@ -52,8 +52,8 @@ func ExportReconciliation(c *call.Call, in *rowExport, file *call.Download) erro
 		if m.Keys == nil {
 			m.Keys = []string{}
 		}
-		return table.row(m, m.BusinessID.Or(strings.Join(m.Keys, " ")), m.Row, m.Reason, m.Times, m.Replayed, m.Gap, m.ID, m.Tag,
-			call.TimeOf(m.StoredMicros/1000), m.Broker, m.QueueID, m.QueueOffset)
+		return table.row(m, strings.Join(m.Keys, " "), m.Row, m.Reason, m.Times, m.Replayed, m.Gap, m.ID, m.Tag,
+			call.TimeOf(m.StoredMicros/1000), m.Broker, m.QueueID, m.QueueOffset, m.BusinessID.Or(""))
 	})
 	switch {
 	case err != nil:

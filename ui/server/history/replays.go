@@ -216,7 +216,7 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 	if err != nil {
 		return err
 	}
-	ctx, err := c.AcquireHeavy(call.StreamTimeout)
+	ctx, err := c.AcquireHeavy(call.LabeledExportTimeout)
 	if err != nil {
 		return err
 	}
@@ -226,13 +226,14 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 	}
 	file.Start("replay-" + j.ID + ".csv")
 	written := int64(0)
-	_, _ = file.WriteString(call.CsvStart + "outcome,topic,keys,tag,id,storedAt\r\n") // the next write reports the error
+	_, _ = file.WriteString(call.CsvStart + "outcome,topic,keys,tag,id,storedAt,businessId\r\n") // the next write reports the error
 	labels := c.NewLabeler(call.ExportLabelTime)
 	err = from.Check(ctx, &j, all.Messages, func(m api.ReplayMessage, stored *trail.Message) error {
 		m.BusinessID = labels.Label(ctx, m.Topic, stored)
 		m = call.Redacted(ctx, m)
 		written++
-		return call.WriteCSV(file, []string{m.Outcome, m.Topic, m.BusinessID.Or(strings.Join(m.Keys, " ")), m.Tag, m.ID, call.Iso(m.AtMicros / 1000)})
+		return call.WriteCSV(file, []string{m.Outcome, m.Topic, strings.Join(m.Keys, " "), m.Tag, m.ID, call.Iso(m.AtMicros / 1000),
+			m.BusinessID.Or("")})
 	})
 	if total := max(j.Selected, int64(len(all.Messages))); written < total {
 		cause := errors.Join(err, ctx.Err())
@@ -241,7 +242,7 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 		}
 		note := fmt.Sprintf("truncated after %d of %d messages: %s", written, total, call.Clip(cause.Error()))
 		file.Truncated(note)
-		return call.WriteCSV(file, []string{"note: " + note, "", "", "", "", ""})
+		return call.WriteCSV(file, []string{"note: " + note, "", "", "", "", "", ""})
 	}
 	return nil
 }

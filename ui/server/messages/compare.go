@@ -125,12 +125,13 @@ func Compare(c *call.Call, in *compareQuery) (*api.Comparison, error) {
 
 // findID selects the messages that have the key as a business ID, unless a message has it as its key.
 func (q *comparison) findID(c *call.Call, ctx context.Context, field string) error {
-	found, isKey, err := c.ResolveID(ctx, trail.Query{Key: q.Key, Topic: q.Topic, FromMicros: q.FromMicros, ToMicros: q.ToMicros}, field)
-	if !isKey {
-		q.WithID = map[string]bool{}
+	found, err := c.ResolveID(ctx, trail.Query{Key: q.Key, Topic: q.Topic, FromMicros: q.FromMicros, ToMicros: q.ToMicros}, field)
+	if err == nil && found.IsKey || canFallBackToKeys(err, field) {
+		return nil
 	}
-	for i := range found {
-		q.WithID[found[i].ID] = true
+	q.WithID = map[string]bool{}
+	for i := range found.Copies {
+		q.WithID[found.Copies[i].ID] = true
 	}
 	return err
 }

@@ -48,15 +48,16 @@ func (f *LetterQuery) findIDs(c *call.Call) error {
 	}
 	var failure error
 	err := c.Round(func(ctx context.Context) {
-		found, isKey, err := c.ResolveID(ctx, q, f.Field)
+		var err error
+		f.resolved, err = c.ResolveID(ctx, q, f.Field)
 		if canFallBackToKeys(err, f.Field) {
 			ids.fromMicros, f.ids = time.Now().UnixMicro(), ids
 			return
 		}
-		if failure = err; isKey || err != nil {
+		if failure = err; f.resolved.IsKey || err != nil {
 			return
 		}
-		for _, m := range found {
+		for _, m := range f.resolved.Copies {
 			ids.fields[letterPlace{m.Broker, m.QueueOffset, m.Position}] = m.MatchedField
 		}
 		topics := letterTopics(c, f.Group)

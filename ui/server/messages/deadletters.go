@@ -52,7 +52,8 @@ type LetterQuery struct {
 	From     call.Instant `query:"from" doc:"Only messages dead-lettered at or after this time."`
 	To       call.Instant `query:"to" doc:"Only messages dead-lettered before this time."`
 
-	ids *letterIDs // set by findIDs, unless Key is matched only with keys
+	ids      *letterIDs      // set by findIDs, unless Key is matched only with keys
+	resolved call.Resolution // set by findIDs
 }
 
 func (f *LetterQuery) Resolve() error {
@@ -236,7 +237,7 @@ func DeadLetters(c *call.Call, in *letterPage) (*api.DeadLetters, error) {
 			out.Letters = append(out.Letters, d)
 		}
 	}
-	out.Next, out.Unindexed = w.Cursor(), in.unindexed()
+	out.Next, out.Unindexed, out.OtherFields = w.Cursor(), in.unindexed(), in.resolved.OtherFields
 	return &out, nil
 }
 

@@ -39,8 +39,10 @@ func ExportDeadLetters(c *call.Call, in *letterExport, file *call.Download) erro
 	file.Start("dead-letters." + in.Format)
 	e := &Export{Walk: w, Matches: withError(in.Filter(c.Team), in.Error), Out: file.Writer, Max: MaxExportLetters, MaxBytes: MaxExportBytes,
 		errors: w.errors.reports != nil}
-	labels := c.NewLabeler(call.ExportLabelTime)
-	e.label = func(ctx context.Context, d *inspect.DeadLetter) { labelLetter(ctx, labels, d) }
+	if in.Format != "json" { // that format has no place for an ID
+		labels := c.NewLabeler(call.ExportLabelTime)
+		e.label = func(ctx context.Context, d *inspect.DeadLetter) { labelLetter(ctx, labels, d) }
+	}
 	if groups := call.OmittedGroups(c.Omitted); groups != "" {
 		e.omits = "this node reaches no replica of " + groups + "; see contrail cluster status"
 	}
@@ -51,10 +53,11 @@ func ExportDeadLetters(c *call.Call, in *letterExport, file *call.Download) erro
 		e.lifecycle = func(ctx context.Context, d *inspect.DeadLetter) any { return letterLifecycle(c, ctx, d) }
 	}
 	e.SetFormat(in.Format)
-	ctx, cancel := context.WithTimeout(c.Ctx, call.StreamTimeout)
+	ctx, cancel := context.WithTimeout(c.Ctx, call.LabeledExportTimeout)
 	defer cancel()
 	err = e.Run(ctx)
 	file.Truncated(e.truncated)
+	file.Hint(in.resolved.Hint())
 	return err
 }
 
@@ -138,7 +141,7 @@ func (e *Export) limitReached(ctx context.Context, n int) string {
 	case errors.Is(context.Cause(ctx), call.ErrSignedOut):
 		return fmt.Sprintf("truncated after %d dead letters: %v", n, call.ErrSignedOut)
 	case ctx.Err() != nil:
-		return fmt.Sprintf("truncated after %d dead letters: the export timed out after %v", n, call.StreamTimeout)
+		return fmt.Sprintf("truncated after %d dead letters: the export timed out after %v", n, call.LabeledExportTimeout)
 	}
 	return ""
 }

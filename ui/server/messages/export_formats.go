@@ -185,17 +185,17 @@ var ExportColumns = []string{"broker", "group", "offset", "topic", "originMessag
 func (e *Export) columns() []string {
 	head := append([]string{}, ExportColumns...)
 	if e.body != nil { // newer columns come last, so that the others keep their positions
-		return withErrors(e, append(head, "body", "bodyEncoding", "reason", "bodyNote"), "error", "errorId")
+		return endRow(e, append(head, "body", "bodyEncoding", "reason", "bodyNote"), "error", "errorId", "businessId")
 	}
-	return withErrors(e, append(head, "reason"), "error", "errorId")
+	return endRow(e, append(head, "reason"), "error", "errorId", "businessId")
 }
 
-// withErrors ends a row with the cells of the reported error, if the table has those.
-func withErrors[T any](e *Export, row []T, text, id T) []T {
+// endRow ends a row with the cells of the reported error, if the table has those, and with the business ID.
+func endRow[T any](e *Export, row []T, errorText, errorID, businessID T) []T {
 	if e.errors {
-		return append(row, text, id)
+		row = append(row, errorText, errorID)
 	}
-	return row
+	return append(row, businessID)
 }
 
 func (e *Export) csv() {
@@ -208,17 +208,17 @@ func (e *Export) csv() {
 		return row(e.columns())
 	}
 	e.write = func(d *exported) error {
-		cells := []string{d.Broker, d.Group, call.FormatInt(d.Offset), d.Topic, d.Origin, d.UniqKey, d.BusinessID.Or(d.Keys), d.Tags,
+		cells := []string{d.Broker, d.Group, call.FormatInt(d.Offset), d.Topic, d.Origin, d.UniqKey, d.Keys, d.Tags,
 			call.FormatInt(int64(d.Attempts)), call.Iso(d.Stored), call.Iso(d.Born), call.FormatInt(d.Position), call.FormatInt(int64(d.Bytes)),
 			call.Iso(d.Resent)}
 		if e.body == nil {
-			return row(withErrors(e, append(cells, d.Reason), d.Error, d.ErrorID))
+			return row(endRow(e, append(cells, d.Reason), d.Error, d.ErrorID, d.BusinessID.Or("")))
 		}
 		b := bodyOf(d.stored)
 		if call.SafeCell(b.text) != b.text {
 			b.addNote("an apostrophe was added in front of the body so that spreadsheets do not run the body as a formula")
 		}
-		return row(withErrors(e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID))
+		return row(endRow(e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID, d.BusinessID.Or("")))
 	}
 	e.end = func(text string) error {
 		if text == "" {
@@ -232,16 +232,16 @@ func (e *Export) xlsx() {
 	w := xlsx.New(countingWriter{e.Out, &e.written})
 	e.begin = func() error { return w.Sheet("Dead letters", e.columns()...) }
 	e.write = func(d *exported) error {
-		cells := []any{d.Broker, d.Group, d.Offset, d.Topic, d.Origin, d.UniqKey, d.BusinessID.Or(d.Keys), d.Tags, d.Attempts,
+		cells := []any{d.Broker, d.Group, d.Offset, d.Topic, d.Origin, d.UniqKey, d.Keys, d.Tags, d.Attempts,
 			call.TimeOf(d.Stored), call.TimeOf(d.Born), d.Position, d.Bytes, call.TimeOf(d.Resent)}
 		if e.body == nil {
-			return w.Row(withErrors[any](e, append(cells, d.Reason), d.Error, d.ErrorID)...)
+			return w.Row(endRow[any](e, append(cells, d.Reason), d.Error, d.ErrorID, d.BusinessID.Or(""))...)
 		}
 		b := bodyOf(d.stored)
 		if !xlsx.Fits(b.text) {
 			b.addNote("truncated to fit a spreadsheet cell; export as JSON lines for the whole body")
 		}
-		return w.Row(withErrors[any](e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID)...)
+		return w.Row(endRow[any](e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID, d.BusinessID.Or(""))...)
 	}
 	e.end = func(text string) error {
 		if text != "" {

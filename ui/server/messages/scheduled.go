@@ -106,14 +106,14 @@ func (in *transactionQuery) keyFilter(c *call.Call, list *inspect.TransactionLis
 	}
 	q := trail.Query{Key: in.Key, Topic: in.Topic, State: trail.StateHalf}
 	q.FromMicros, q.ToMicros, _ = new(KeyRange).Bounds(c)
-	found, _, err := c.ResolveID(ctx, q, in.Field)
+	found, err := c.ResolveID(ctx, q, in.Field)
 	if canFallBackToKeys(err, in.Field) {
 		list.Incomplete = true
 		return hasKey, nil
 	}
 	list.Incomplete = list.Incomplete || slices.ContainsFunc(c.Unindexed(ctx, list.Halves[0].Stored*1000, q.ToMicros, in.Topic), idmatch.Doubts)
 	return func(h *inspect.Transaction) bool {
-		return slices.ContainsFunc(found, func(m trail.Message) bool { return m.ID == h.UniqKey })
+		return slices.ContainsFunc(found.Copies, func(m trail.Message) bool { return m.ID == h.UniqKey })
 	}, err
 }
 

@@ -48,19 +48,26 @@ func scheduledByKey(c *call.Call, ctx context.Context, q trail.Query, field stri
 	if err != nil {
 		return trail.Matches{}, err
 	}
+	var byKey trail.Matches
 	if !withIDs || field == "" {
-		if m, err := c.Trail.Scheduled(ctx, q); !withIDs || err != nil || len(m.Messages) > 0 {
-			return m, err
+		if byKey, err = c.Trail.Scheduled(ctx, q); !withIDs || err != nil || len(byKey.Messages) > 0 {
+			return byKey, err
 		}
 	}
 	q.State = trail.StateScheduled
 	q.FromMicros, q.ToMicros, _ = new(KeyRange).Bounds(c)
-	found, _, err := c.ResolveID(ctx, q, field)
-	if err != nil {
+	resolved, err := c.ResolveID(ctx, q, field)
+	switch {
+	case canFallBackToKeys(err, field):
+		return trail.FailedMatches(call.Clip(err.Error())), nil
+	case err != nil:
 		return trail.Matches{}, err
+	case resolved.IsKey:
+		byKey.Reason = cmp.Or(byKey.Reason, resolved.Hint())
+		return byKey, nil
 	}
 	m := trail.Matches{Answer: trail.Found, Coverage: c.Trail.Coverage(ctx, q.FromMicros, q.ToMicros)}
-	found = newestOfEach(found)
+	found := newestOfEach(resolved.Copies)
 	slices.SortStableFunc(found, func(a, b trail.Message) int { return cmp.Compare(a.DueMicros, b.DueMicros) })
 	keep(&m, found[:min(len(found), q.Limit)])
 	if len(found) > q.Limit {

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -46,6 +47,9 @@ func export(cmd *cobra.Command, q url.Values, file string, fetch func(io.Writer)
 	download := func(w io.Writer) error {
 		trailer, err := fetch(w)
 		truncated, _ = url.QueryUnescape(trailer.Get(api.TruncatedTrailer))
+		if hint, _ := url.QueryUnescape(trailer.Get(api.HintTrailer)); hint != "" {
+			fmt.Fprintln(cmd.ErrOrStderr(), strings.Join(strings.Fields(hint), " "))
+		}
 		return err
 	}
 	switch out := cmd.OutOrStdout(); {

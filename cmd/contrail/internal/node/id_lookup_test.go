@@ -186,11 +186,14 @@ func (f *idFixture) checkLists() {
 	f.want(ok, "/dead-letters/billing", dead)
 	f.want(ok, "/dead-letters/billing?key=SO-DEAD-1", `"uniqKey":"order-0"`)
 	f.want(ok, "/dead-letters/billing?key=1042", `"letters":[]`)
-	f.want(http.StatusBadRequest, "/dead-letters/billing?key=7", "userId")
+	f.want(ok, "/dead-letters/billing?key=7", `"letters":[]`, `"otherFields":["userId"]`)
+	f.want(ok, "/dead-letters/billing/clusters?key=7")
+	f.want(ok, "/compare?set=matching&key=7")
+	f.checkExportHint()
 	f.want(ok, "/dead-letters/billing?key=7&field=userId", `"uniqKey":"order-0"`)
-	f.want(ok, "/dead-letters/billing/export?format=csv&key=SO-DEAD-1", "order-0,SO-DEAD-1")
+	f.want(ok, "/dead-letters/billing/export?format=csv&key=SO-DEAD-1", "order-0,,", ",businessId\r\n", ",SO-DEAD-1\r\n")
 	f.want(ok, "/reconciliation/messages?topic=orders&group=billing&row=dead", dead)
-	f.want(ok, "/reconciliation/export?topic=orders&group=billing&format=csv", longOrder+",once")
+	f.want(ok, "/reconciliation/export?topic=orders&group=billing&format=csv", "\n,once,", ","+longOrder+"\r\n")
 
 	f.wantFates("orders", `{"keys":["1042","1043","`+longOrder+`","SO-DEAD-1","SO-LATER-1","9999"]}`, "orderSn",
 		"once", "once", "once", "dead", "not-sent", "unknown") // one message has no orderSn

@@ -4,7 +4,10 @@ package node
 
 import (
 	"fmt"
+	"io"
+	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -60,4 +63,19 @@ func (f *idFixture) checkMixedTopics() {
 	f.addTopic("all-keys", "", [][2]string{{`{"parentOrderId":"SO-800002"}`, "SO-800001"}, {"free text", "SO-800003"}}...)
 	f.wantFound("all-keys", `{"keys":["SO-800001","SO-800002","SO-800004"]}`, "", "found", "never", "never")
 	f.wantFound("all-keys", `{"keys":["SO-800004"]}`, "", "never")
+}
+
+// checkExportHint checks that an export by a key that is only a user's ID is empty, and names the field.
+func (f *idFixture) checkExportHint() {
+	request, _ := http.NewRequest(http.MethodGet, f.console+"/api/v1/dead-letters/billing/export?format=jsonl&key=7", nil)
+	request.SetBasicAuth("admin", f.secrets["admin"])
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	body, _ := io.ReadAll(response.Body)
+	if response.StatusCode != http.StatusOK || len(body) > 0 || !strings.Contains(response.Trailer.Get(api.HintTrailer), "userId") {
+		f.t.Errorf("got status %d, %q and the trailers %v; want an empty file and a hint", response.StatusCode, body, response.Trailer)
+	}
 }

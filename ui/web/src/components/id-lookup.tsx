@@ -1,6 +1,7 @@
 // The parts of pages that show a business ID, or say where IDs could not be searched.
 import type { ReactNode } from 'react'
 import type { ShownId, UnindexedRange } from '../api/types'
+import { useUrl } from '../app/url'
 import { useT } from '../i18n'
 import { count } from '../lib/format'
 import { toUrl } from '../lib/range'
@@ -19,6 +20,23 @@ export function IdLabel({ id }: { id: ShownId }): ReactNode {
     <AppLink to="/keys/$key" params={{ key: id.value }} className="cut mono" title={`${id.field} ${id.value}`}>
       {id.value}
     </AppLink>
+  )
+}
+
+/** Offers the fields in which a value occurs that was matched only with keys. */
+export function OtherFields({ fields }: { fields?: string[] }): ReactNode {
+  const w = useT().idLookup
+  const [, set] = useUrl()
+  if (!fields?.length) return null
+  return (
+    <div className="unindexed" data-test="other-fields">
+      <span className="dim">{w.onlyKeys}</span>{' '}
+      {fields.map((field) => (
+        <button key={field} type="button" className="act quiet mono" onClick={() => set({ field }, false)}>
+          {field}
+        </button>
+      ))}
+    </div>
   )
 }
 

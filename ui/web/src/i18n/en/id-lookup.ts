@@ -13,6 +13,7 @@ export const idLookup = {
   suggestion: (field: string, value: string) => `${field} ${value}`,
   byField: (field: string) => `matched as business IDs in ${field}`,
   otherFields: 'some values also occur in',
+  onlyKeys: 'Only keys were matched. The value also occurs in:',
   selectedBy: (field: string) => `Selected by the business ID in ${field}.`,
   missing: { expired: 'ID no longer stored', unread: 'ID not read' } as Record<string, string>,
   missingHint: {

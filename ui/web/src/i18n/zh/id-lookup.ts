@@ -12,6 +12,7 @@ export const idLookup: typeof en = {
   suggestion: (field, value) => `${field} 为 ${value}`,
   byField: (field) => `按 ${field} 中的业务 ID 匹配`,
   otherFields: '部分值也出现在',
+  onlyKeys: '只匹配了 Key。该值也出现在：',
   selectedBy: (field) => `按 ${field} 中的业务 ID 选择。`,
   missing: { expired: 'ID 已不可读取', unread: 'ID 未读取' },
   missingHint: {

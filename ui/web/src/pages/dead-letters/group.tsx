@@ -13,7 +13,7 @@ import { curlGet } from '../../lib/cli'
 import { isLong } from '../../lib/names'
 import { count } from '../../lib/format'
 import { fromUrl, resolve } from '../../lib/range'
-import { Unindexed } from '../../components/id-lookup'
+import { OtherFields, Unindexed } from '../../components/id-lookup'
 import { PageActions } from '../../components/actions'
 import { Loaded } from '../../components/states'
 import { ActionButton } from '../../components/dialog'
@@ -184,6 +184,7 @@ export function GroupDeadLettersPage() {
         )}
       </div>
       <Unindexed ranges={query.data?.pages.at(-1)?.unindexed} value={filter.key} />
+      <OtherFields fields={query.data?.pages.at(-1)?.otherFields} />
       <ErrorList
         key={group}
         group={group}
