@@ -735,12 +735,18 @@ note.matched:
 note.matched-and-key:
   en: "Found by the key, and by the business ID in {fields}."
   zh: "通过 Key 和业务 ID 找到，字段为 {fields}。"
+note.may-collide:
+  en: "The same short number may identify different orders in different fields. Check that this is the field you mean."
+  zh: "同一个较短的数字在不同字段中可能代表不同的订单，请确认所显示的字段正是要查的字段。"
 note.also-key:
-  en: "The value is also the key of {count:count|message|messages}. To see {count:plural|it|them}, pass --field key."
-  zh: "该值也是 {count:number} 条消息的 Key，可用 --field key 查看。"
+  en: "The value is also the key of {count:count|message|messages} in {topics}: {command}"
+  zh: "该值也是 {topics} 中 {count:number} 条消息的 Key：{command}"
 note.also-field:
-  en: "The value is also the {field} of {count:count|message|messages}. To see {count:plural|it|them}, pass --field {field}."
-  zh: "该值也是 {count:number} 条消息的 {field}，可用 --field {field} 查看。"
+  en: "The value is also the {field} of {count:count|message|messages} in {topics}: {command}"
+  zh: "该值也是 {topics} 中 {count:number} 条消息的 {field}：{command}"
+note.more-fields:
+  en: "It also occurs in {count:count|other field|other fields}. To see all messages, pass --field '*'."
+  zh: "该值还出现在另外 {count:number} 个字段中，可用 --field '*' 查看全部消息。"
 note.shared:
   en: "{count:count|message has|messages have} this {field}, so it does not identify one order; the newest {shown:number} are shown"
   zh: "有 {count:number} 条消息的 {field} 为该值，它不对应单个订单；仅显示最新的 {shown:number} 条"

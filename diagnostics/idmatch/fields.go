@@ -97,20 +97,21 @@ func Named(name string, fields []string) []string {
 	})
 }
 
-// Leading returns the fields that make up the story of a value, among those in which it was found. For a short value, these are the
-// keys and the fields of orders, or else the fields with the same subject as the best one.
+// plainOrder is the subject of orderSn and order_no, but not of payOrderId or parentOrderId.
+const plainOrder = "order"
+
+// Leading returns the fields that make up the story of a value, among those in which it was found. Each subject has its own counter,
+// so the story of a short value has only one: that of plain orders if it is among them or if the value is a key, and else that of the best field.
 func Leading(value string, fields []string) []string {
 	fields = slices.Compact(slices.SortedFunc(slices.Values(fields), Compare))
 	if len(fields) == 0 || Distinctive(value) {
 		return fields
 	}
-	best := fields[0]
-	return slices.DeleteFunc(fields, func(field string) bool {
-		if RankOf(best) >= Order {
-			return RankOf(field) < Order
-		}
-		return subjectOf(field) != subjectOf(best)
-	})
+	subject := subjectOf(fields[0])
+	if fields[0] == "" || slices.ContainsFunc(fields, func(field string) bool { return subjectOf(field) == plainOrder }) {
+		subject = plainOrder
+	}
+	return slices.DeleteFunc(fields, func(field string) bool { return field != "" && subjectOf(field) != subject })
 }
 
 // FieldsOf returns the fields in which a message has a value, the best first. If the value is one of its keys, that is the only field.

@@ -17,6 +17,9 @@ func TestLeading(t *testing.T) {
 		fields, want []string
 	}{
 		{"1042", []string{"userId", "order_no", "", "orderSn"}, []string{"", "orderSn", "order_no"}},
+		{"1042", []string{"payOrderId", "id", "merchantOrderId"}, []string{"merchantOrderId"}},
+		{"1042", []string{"merchantOrderId", "order.id", "orderSn"}, []string{"order.id", "orderSn"}},
+		{"1042", []string{"payOrderId", "id", ""}, []string{""}},
 		{"1042", []string{"userId", "id"}, []string{"id"}},
 		{"1042", []string{"userId", "buyer.id", "buyer_id"}, []string{"buyer.id", "buyer_id"}},
 		{"1874120012345678901", []string{"refId", "orderSn"}, []string{"orderSn", "refId"}},

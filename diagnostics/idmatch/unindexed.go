@@ -73,11 +73,20 @@ func ScanCommand(value string, ranges []trail.UnindexedRange) string {
 	}
 	r := ranges[max(0, slices.IndexFunc(ranges, func(r trail.UnindexedRange) bool { return r.Topic != "" }))]
 	from := min(r.FromMicros, ranges[0].FromMicros)
-	text := quote(value)
-	if strings.HasPrefix(value, "-") {
-		text = "-- " + text
+	return fmt.Sprintf("contrail message grep --from %s %s %s", time.UnixMicro(from).UTC().Format(time.RFC3339), quote(cmp.Or(r.Topic, "TOPIC")), lastArgument(value))
+}
+
+// ExplainCommand returns the command that follows a value in one field, which is empty for the keys.
+func ExplainCommand(value, field string) string {
+	return fmt.Sprintf("contrail explain --field %s %s", quote(cmp.Or(field, "key")), lastArgument(value))
+}
+
+// lastArgument is like quote, and also keeps text from being read as a flag.
+func lastArgument(text string) string {
+	if strings.HasPrefix(text, "-") {
+		return "-- " + quote(text)
 	}
-	return fmt.Sprintf("contrail message grep --from %s %s %s", time.UnixMicro(from).UTC().Format(time.RFC3339), quote(cmp.Or(r.Topic, "TOPIC")), text)
+	return quote(text)
 }
 
 // quote makes text one argument for a shell.

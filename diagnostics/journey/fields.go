@@ -1,6 +1,7 @@
 package journey
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -16,6 +17,8 @@ type FieldMatch struct {
 	Shown    bool   `json:"shown"`    // whether the stops include the messages that match in this field
 	// Whether the messages are too many to be about one order, as with the ID of a shop.
 	Shared bool `json:"shared,omitempty"`
+	// The topics of the messages, sorted by name.
+	Topics []string `json:"topics,omitempty"`
 }
 
 // Above these numbers of messages, a business ID is shared by unrelated messages.
@@ -50,8 +53,12 @@ func CountByField(copies []trail.Message, value string, hasher *trail.IDHasher) 
 // ChooseFields adds up counts by field, and marks the fields to show. name is the field that the user has named, if any.
 func ChooseFields(value, name string, counts []trail.FieldCount) (all []FieldMatch) {
 	messages, copies := map[string]int64{}, map[string]int64{}
+	topics := map[string][]string{}
 	var fields []string
 	for _, c := range counts {
+		if c.Topic != "" && !slices.Contains(topics[c.Field], c.Topic) {
+			topics[c.Field] = append(topics[c.Field], c.Topic)
+		}
 		messages[c.Field], copies[c.Field], fields = messages[c.Field]+c.Messages, copies[c.Field]+c.Copies, append(fields, c.Field)
 	}
 	slices.SortFunc(fields, idmatch.Compare)
@@ -68,8 +75,9 @@ func ChooseFields(value, name string, counts []trail.FieldCount) (all []FieldMat
 		}
 	}
 	for _, field := range fields {
+		slices.Sort(topics[field])
 		// A message may be known only from a scheduled copy or a retry.
-		all = append(all, FieldMatch{field, max(messages[field], 1), slices.Contains(shown, field), isShared(field)})
+		all = append(all, FieldMatch{field, max(messages[field], 1), slices.Contains(shown, field), isShared(field), topics[field]})
 	}
 	return all
 }
@@ -103,11 +111,14 @@ func (j *Journey) SharedSummary(all []FieldMatch) Note {
 // NotIndexedSummary is the summary for a value that was not found, but that unindexed messages may have.
 func NotIndexedSummary() Note { return newNote("not-indexed", []string{}) }
 
-// maxOtherFields limits the notes on fields that are not shown.
-const maxOtherFields = 5
+// Limits of the notes on fields that are not shown, and of the topics that each names.
+const (
+	maxOtherFields = 10
+	maxOtherTopics = 3
+)
 
 // DescribeFields returns the notes that say which fields have matched, and where else the value occurs.
-func DescribeFields(all []FieldMatch) (notes []Note) {
+func DescribeFields(value string, all []FieldMatch) (notes []Note) {
 	shown := ShownFields(all)
 	code := "matched"
 	if len(shown) > 0 && shown[0] == "" {
@@ -116,14 +127,23 @@ func DescribeFields(all []FieldMatch) (notes []Note) {
 	if len(shown) > 0 && !IsShared(all) {
 		notes = append(notes, newNote(code, []string{}, "fields", strings.Join(shown, ", ")))
 	}
-	for _, f := range all {
-		switch {
-		case f.Shown || len(notes) > maxOtherFields:
-		case f.Field == "":
-			notes = append(notes, newNote("also-key", []string{}, "count", f.Messages))
-		default:
-			notes = append(notes, newNote("also-field", []string{}, "count", f.Messages, "field", f.Field))
+	others := slices.DeleteFunc(slices.Clone(all), func(f FieldMatch) bool { return f.Shown })
+	if slices.ContainsFunc(others, func(f FieldMatch) bool { return idmatch.RankOf(f.Field) > idmatch.Other }) && len(others) < len(all) && !idmatch.Distinctive(value) {
+		notes = append(notes, newNote("may-collide", []string{}))
+	}
+	for _, f := range others[:min(len(others), maxOtherFields)] {
+		code, topics := "also-field", strings.Join(f.Topics[:min(len(f.Topics), maxOtherTopics)], ", ")
+		if f.Field == "" {
+			code = "also-key"
 		}
+		if len(f.Topics) > maxOtherTopics {
+			topics += ", …"
+		}
+		notes = append(notes, newNote(code, []string{}, "count", f.Messages, "field", f.Field, "topics", cmp.Or(topics, "?"),
+			"command", idmatch.ExplainCommand(value, f.Field)))
+	}
+	if len(others) > maxOtherFields {
+		notes = append(notes, newNote("more-fields", []string{}, "count", len(others)-maxOtherFields))
 	}
 	return notes
 }

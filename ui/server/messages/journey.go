@@ -148,7 +148,7 @@ func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney 
 	if byKey && current && len(out.Fields) == 0 && hasAllCopies(c, ctx, &m, from) {
 		copies = m.Messages
 	}
-	out.Lifecycles, out.FieldNotes = addVerdicts(c, ctx, j.Stops, copies), journey.DescribeFields(out.Fields)
+	out.Lifecycles, out.FieldNotes = addVerdicts(c, ctx, j.Stops, copies), journey.DescribeFields(call.Clip(q.Key), out.Fields)
 	if shared { // the messages are unrelated, so notes about their order or duplicates would be wrong
 		out.Stops, out.Notes, out.Summary, out.More = j.Stops, j.Notes, j.SharedSummary(out.Fields), true
 		return out

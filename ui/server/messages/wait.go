@@ -166,8 +166,36 @@ func lookUpIDs(c *call.Call, ctx context.Context, q trail.Query, x *journey.Expe
 	if len(matches) > 0 || len(j.Stops) == 0 {
 		*j = byID
 	}
+	if len(matches) > 0 { // the journey of a short value has only one subject, but the group may have received it in another too
+		matches = append(matches, unshownMatches(byID.Fields, awaitedTopics(c, x), idmatch.Order)...)
+	}
 	_, err := idmatch.Choose(q.Key, "", matches)
 	return err
+}
+
+// unshownMatches returns the business IDs of at least some rank that a journey leaves out in some topics.
+func unshownMatches(fields []journey.FieldMatch, topics []string, least idmatch.Rank) (matches []idmatch.Match) {
+	for _, f := range fields {
+		for _, topic := range f.Topics {
+			if !f.Shown && f.Field != "" && idmatch.RankOf(f.Field) >= least && slices.Contains(topics, topic) {
+				matches = append(matches, idmatch.Match{Topic: topic, Field: f.Field})
+			}
+		}
+	}
+	return matches
+}
+
+// awaitedTopics returns the topics in which the expected group may receive the message. The result is empty for an unknown group.
+func awaitedTopics(c *call.Call, x *journey.Expectation) (topics []string) {
+	g, _ := c.Broker.InspectGroup(x.Group)
+	for _, s := range g.Subscriptions {
+		topics = append(topics, s.Topic)
+	}
+	for i := range g.Queues {
+		topics = append(topics, g.Queues[i].Topic)
+	}
+	slices.Sort(topics)
+	return slices.DeleteFunc(slices.Compact(topics), func(topic string) bool { return !call.IsUserTopic(topic) || x.Topic != "" && topic != x.Topic })
 }
 
 // unmet explains why a wait has failed. The stop and the verdict may be nil.

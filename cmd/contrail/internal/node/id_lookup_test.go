@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -143,6 +144,7 @@ func TestBusinessIDLookups(t *testing.T) {
 	f.checkTables()
 	f.checkReusedOffsets()
 	f.checkMixedTopics()
+	f.checkCounters()
 }
 
 func (f *idFixture) checkJourneys() {
@@ -160,7 +162,8 @@ func (f *idFixture) checkJourneys() {
 	f.wantStops("/keys/SO-LATER-1", "later orderSn")
 	// The views of the shop with the same number are newer than the order.
 	j := f.wantStops("/keys/1043", "order-3 orderSn")
-	if want := []journey.FieldMatch{{Field: "orderSn", Messages: 1, Shown: true}, {Field: "shopId", Messages: 520, Shared: true}}; !slices.Equal(j.Fields, want) || j.More {
+	if want := []journey.FieldMatch{{Field: "orderSn", Messages: 1, Shown: true, Topics: []string{"orders"}},
+		{Field: "shopId", Messages: 520, Shared: true, Topics: []string{"views"}}}; !reflect.DeepEqual(j.Fields, want) || j.More {
 		f.t.Errorf("got the fields %+v and more=%v, want %+v", j.Fields, j.More, want)
 	}
 	j = call[api.KeyJourney](f.teamFixture, "admin", "/keys/555")

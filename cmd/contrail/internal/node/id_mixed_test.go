@@ -79,3 +79,14 @@ func (f *idFixture) checkExportHint() {
 		f.t.Errorf("got status %d, %q and the trailers %v; want an empty file and a hint", response.StatusCode, body, response.Trailer)
 	}
 }
+
+// checkCounters checks a short number that three counters have reached.
+func (f *idFixture) checkCounters() {
+	f.addTopic("created", "", [2]string{`{"id":10400}`})
+	f.addTopic("paid", "", [][2]string{{`{"merchantOrderId":"10343","payOrderId":10400}`}, {`{"merchantOrderId":"10400","payOrderId":10457}`}}...)
+	f.wantStops("/keys/10400", "paid-1 merchantOrderId")
+	f.want(http.StatusOK, "/explain?what=10400", "1 message in created: contrail explain --field id 10400",
+		"1 message in paid: contrail explain --field payOrderId 10400")
+	f.wantStops("/keys/10400?field=id", "created-0 id")
+	f.want(http.StatusBadRequest, "/keys/10400/wait?group=billing&timeout=0s", "merchantOrderId, payOrderId")
+}

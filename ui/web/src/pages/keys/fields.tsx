@@ -19,6 +19,7 @@ export function Fields({ fields = [] }: { fields: KeyTimeline['fields'] }): Reac
           type="button"
           className={f.shown ? 'act' : 'act quiet'}
           aria-pressed={f.shown}
+          title={f.topics?.join(', ')}
           onClick={() => choose(f.field || '(key)')}
         >
           {f.shown && '✓ '}
