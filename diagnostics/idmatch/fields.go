@@ -114,10 +114,13 @@ func Leading(value string, fields []string) []string {
 	return slices.DeleteFunc(fields, func(field string) bool { return field != "" && subjectOf(field) != subject })
 }
 
-// FieldsOf returns the fields in which a message has a value, the best first. If the value is one of its keys, that is the only field.
+// FieldsOf returns the fields in which a message has a value, the best first. The keys count as the empty field.
 func FieldsOf(m *trail.Message, value string, hasher *trail.IDHasher) (fields []string) {
-	if hasher == nil || slices.Contains(m.Keys, value) {
+	if hasher == nil {
 		return []string{""}
+	}
+	if slices.Contains(m.Keys, value) {
+		fields = append(fields, "")
 	}
 	hash := hasher.Hash(value)
 	for i, h := range m.IDs.Hashes {

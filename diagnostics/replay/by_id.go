@@ -55,6 +55,18 @@ func (s *Sources) selectByID(ctx context.Context, p *Plan) error {
 			}
 		}
 	}
+	if name != "" && name != trail.AnyField {
+		expired, err := s.RestoreIDs(ctx, p.Messages, sel.Key, name)
+		if err != nil {
+			return err
+		}
+		p.Unchecked = expired > 0
+		for _, m := range p.Messages {
+			if own := idmatch.Named(name, idmatch.FieldsOf(&m, sel.Key, s.Trail.IDHasher())); len(own) > 0 {
+				selected, matches = append(selected, m), append(matches, idmatch.Match{Topic: m.UserTopic(), Field: own[0], HasKeys: true})
+			}
+		}
+	}
 	if fields, err = idmatch.Choose(sel.Key, name, matches); err != nil {
 		return err
 	}

@@ -30,6 +30,9 @@ type Sources struct {
 	Trail   trail.Reader
 	Broker  Broker
 	Deliver DeliverFunc
+	// RestoreIDs adds a value to the IDs of the messages that have it both as a key and in a named field, which the trail does not
+	// record. It returns the number of messages with the key that it could not check. Only a plan with a named field needs it.
+	RestoreIDs func(ctx context.Context, messages []trail.Message, value, name string) (expired int, err error)
 }
 
 const maxReasonBytes = 500
@@ -46,6 +49,8 @@ type Plan struct {
 	Warnings  []string
 	// SearchedIDs reports whether the selection's key was searched as a business ID.
 	SearchedIDs bool
+	// Unchecked reports that messages with the key have left the log, so it is unknown whether the named field has it too.
+	Unchecked bool
 	// NoSuchID reports that the key is a business ID, and that no selected message has it. The job must not be stored, because it has the value.
 	NoSuchID bool
 	Selected

@@ -47,9 +47,7 @@ func (l *Labeler) Label(ctx context.Context, topic string, m *trail.Message) *tr
 	began := time.Now()
 	defer func() { l.left -= time.Since(began) }()
 	stored, err := l.read(ctx, m)
-	i := slices.IndexFunc(stored, func(v message.View) bool {
-		return string(bodies.OriginTopic(v)) == topic && (m.ID == "" || hasID(v, m.ID) || v.QueueOffset() == m.QueueOffset)
-	})
+	i := slices.IndexFunc(stored, func(v message.View) bool { return isCopyOf(v, topic, m) })
 	switch {
 	case i >= 0:
 		return l.best(topic, stored[i])
@@ -57,6 +55,11 @@ func (l *Labeler) Label(ctx context.Context, topic string, m *trail.Message) *tr
 		return &trail.BusinessID{Missing: businessid.Unread}
 	}
 	return &trail.BusinessID{Missing: businessid.Expired}
+}
+
+// isCopyOf reports whether a stored message is m, which was sent to a topic.
+func isCopyOf(v message.View, topic string, m *trail.Message) bool {
+	return string(bodies.OriginTopic(v)) == topic && (m.ID == "" || hasID(v, m.ID) || v.QueueOffset() == m.QueueOffset)
 }
 
 // best returns the ID that is most likely to identify a message's order. A field that the topic names is better than one of a user or

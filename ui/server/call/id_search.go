@@ -155,6 +155,9 @@ func (c *Call) ResolveID(ctx context.Context, q trail.Query, field string) (Reso
 		return Resolution{}, &Problem{Status: http.StatusUnprocessableEntity, Title: "too many messages have this business ID",
 			Detail: fmt.Sprintf("the limit is %d", maxResolved), Next: "choose a shorter time range"}
 	}
+	if _, err := c.RestoreIDs(ctx, found, q.Key, field); err != nil {
+		return Resolution{}, BrokerFailed("cannot read the messages that have the value as their key", err)
+	}
 	fields, err := idmatch.Choose(q.Key, field, idmatch.Matches(found, q.Key, field, hasher))
 	if ambiguous, ok := errors.AsType[*idmatch.AmbiguousError](err); ok {
 		return Resolution{IsKey: true, OtherFields: ambiguous.Fields}, nil

@@ -29,7 +29,7 @@ func replaySources(c *call.Call) (*replay.Sources, error) {
 		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "a replay needs the trail", Detail: call.NoTrailText,
 			Next: "enable it with trail.engine, or reset the group's offsets instead"}
 	}
-	return &replay.Sources{Trail: c.Trail, Broker: c.Broker, Deliver: c.DeliverReplay}, nil
+	return &replay.Sources{Trail: c.Trail, Broker: c.Broker, Deliver: c.DeliverReplay, RestoreIDs: c.RestoreIDs}, nil
 }
 
 // planReplay selects the messages of a replay, and returns the plan with the context for further queries.
@@ -67,7 +67,7 @@ func planReplay(c *call.Call, group string, r *api.ReplayRequest) (context.Conte
 	}
 	if err == nil && p.SearchedIDs {
 		ranges := c.Unindexed(ctx, r.Selection.FromMicros, cmp.Or(r.Selection.ToMicros, time.Now().UnixMicro()), p.Job.Topics...)
-		if slices.ContainsFunc(ranges, idmatch.Doubts) {
+		if p.Unchecked || slices.ContainsFunc(ranges, idmatch.Doubts) {
 			p.Warnings, p.Job.Incomplete = append(p.Warnings, replay.WarnUnindexed), true
 		}
 	}

@@ -49,9 +49,11 @@ func (s journeySearch) searchWithIDs(ctx context.Context, q trail.Query, name st
 	}
 	s.c.AuditIDSearch("", name)
 	hasher := s.c.Trail.IDHasher()
-	counts := journey.CountByField(m.Messages, q.Key, hasher)
 	if m.Next == "" {
-		fields = journey.ChooseFields(q.Key, name, counts)
+		if _, err := s.c.RestoreIDs(ctx, m.Messages, q.Key, name); err != nil {
+			return trail.FailedMatches(call.Clip(err.Error())), nil
+		}
+		fields = journey.ChooseFields(q.Key, name, journey.CountByField(m.Messages, q.Key, hasher))
 		keep(&m, idmatch.Select(m.Messages, q.Key, journey.ShownFields(fields), hasher))
 		return m, fields
 	}
@@ -62,8 +64,11 @@ func (s journeySearch) searchWithIDs(ctx context.Context, q trail.Query, name st
 		return trail.FailedMatches(call.Clip(trail.ErrorText(err))), nil
 	}
 	q.Field = ""
-	byField := map[string]trail.Matches{"": s.search(trail.WithoutWaiting(ctx), q)}
-	fields = journey.ChooseFields(q.Key, name, append(counts, journey.CountByField(byField[""].Messages, q.Key, nil)...))
+	byKey := s.search(trail.WithoutWaiting(ctx), q)
+	if _, err := s.c.RestoreIDs(ctx, byKey.Messages, q.Key, name); err != nil {
+		return trail.FailedMatches(call.Clip(err.Error())), nil
+	}
+	fields = journey.ChooseFields(q.Key, name, append(counts, journey.CountByField(byKey.Messages, q.Key, hasher)...))
 	shown := journey.ShownFields(fields)
 	if journey.IsShared(fields) {
 		if newest := idmatch.Select(m.Messages, q.Key, shown, hasher); len(newest) >= journey.SharedStops {
@@ -73,8 +78,8 @@ func (s journeySearch) searchWithIDs(ctx context.Context, q trail.Query, name st
 	}
 	var all []trail.Message
 	for _, q.Field = range shown[:min(len(shown), maxSearchedFields)] {
-		part, searched := byField[q.Field]
-		if !searched {
+		part := byKey
+		if q.Field != "" {
 			part = s.search(ctx, q)
 		}
 		if part.Answer == trail.Failed {
@@ -85,15 +90,18 @@ func (s journeySearch) searchWithIDs(ctx context.Context, q trail.Query, name st
 		}
 		all = append(all, part.Messages...)
 	}
+	all = append(all, byKey.Messages...) // some may have a restored ID
 	newestFirst := func(a, b trail.Message) int {
 		return cmp.Or(cmp.Compare(b.AppendedMicros, a.AppendedMicros), cmp.Compare(b.Position, a.Position), cmp.Compare(b.Broker, a.Broker))
 	}
 	slices.SortFunc(all, newestFirst)
 	all = slices.CompactFunc(all, func(a, b trail.Message) bool { return newestFirst(a, b) == 0 })
-	if len(shown) > maxSearchedFields {
+	if len(shown) > maxSearchedFields || name != "" && byKey.Next != "" {
 		m.Coverage.Add(trail.Gap{Code: trail.GapTruncated})
 	}
-	keep(&m, idmatch.Select(all, q.Key, shown, hasher))
+	if keep(&m, idmatch.Select(all, q.Key, shown, hasher)); len(m.Messages) > 0 {
+		m.Answer, m.Reason = trail.Found, ""
+	}
 	return m, fields
 }
 

@@ -248,6 +248,11 @@ func (f *idFixture) checkOmittedIDs() {
 	f.wantFates("orders", `{"keys":["C-1"],"field":"coupon"}`, "coupon", "unknown")
 	f.wantFates("orders", `{"keys":["1042"],"field":"ordrSn"}`, "ordrSn", "unknown")
 
+	f.want(ok, f.replay("/preview", `"by":"stored","key":"SO-SAME-1","keyField":"orderSn"`), `"ids":["same"]`)
+	f.want(ok, f.replay("/preview", `"by":"stored","key":"SO-SAME-1","keyField":"userId"`), `"selected":0`)
+	f.want(ok, "/keys/SO-SAME-1/wait?group=billing&field=orderSn", `"id":"same"`)
+	f.wantStops("/keys/2001?field=userId", "order-6 userId") // not the message that only has this key
+
 	f.want(http.StatusBadRequest, f.replay("/preview", `"by":"stored","key":"U-100234"`), "userId")
 	f.want(ok, f.replay("/preview", `"by":"stored","key":"U-100234","keyField":"userId"`), `"ids":["same"]`)
 	f.want(http.StatusConflict, "/keys/U-100234/wait?group=billing&timeout=0s", "--field userId")
@@ -270,6 +275,11 @@ func (f *idFixture) checkReusedOffsets() {
 	f.client.do(wire.SendMessageBack, "", "group", "billing", "delayLevel", "-1", "maxReconsumeTimes", "16", "offset", strconv.FormatInt(m.Position, 10))
 	f.want(http.StatusOK, "/dead-letters/billing?key=1042", `"uniqKey":"order-2"`, `"offset":0`)
 	f.want(http.StatusOK, "/dead-letters/billing?key=SO-DEAD-1", `"letters":[]`)
+
+	m = call[api.MessageLife](f.teamFixture, "admin", "/messages/same").Life.Messages[0]
+	f.client.do(wire.SendMessageBack, "", "group", "billing", "delayLevel", "-1", "maxReconsumeTimes", "16", "offset", strconv.FormatInt(m.Position, 10))
+	f.want(http.StatusOK, "/dead-letters/billing?key=SO-SAME-1&field=orderSn", `"uniqKey":"same"`)
+	f.want(http.StatusOK, "/dead-letters/billing?key=SO-SAME-1&field=userId", `"letters":[]`)
 }
 
 func (f *idFixture) checkAbsence() {
