@@ -252,7 +252,10 @@ func (c *consoleClient) searchCommand() *cobra.Command {
 				err = fmt.Errorf("from %s to %s: %s%s", formatMicrosParam(q.Get("from")), formatMicrosParam(q.Get("to")),
 					emptyResultText(m.Answer, m.Reason, "no message matches"), c.unknownNames(cmd.Context(), q))
 			}
-			printUnindexed(cmd.ErrOrStderr(), c.Locale(), q.Get("key"), m.Unindexed)
+			searched := idmatch.Search{Value: q.Get("key")}
+			searched.FromMicros, _ = strconv.ParseInt(q.Get("from"), 10, 64) // timeRange has set both
+			searched.ToMicros, _ = strconv.ParseInt(q.Get("to"), 10, 64)
+			printUnindexed(cmd.ErrOrStderr(), c.Locale(), searched, m.Unindexed)
 			return err
 		},
 	}
@@ -266,8 +269,8 @@ func (c *consoleClient) searchCommand() *cobra.Command {
 }
 
 // printUnindexed says where a value could not be searched as a business ID.
-func printUnindexed(w io.Writer, locale catalog.Locale, value string, ranges []trail.UnindexedRange) {
-	for _, text := range idmatch.Describe(locale, value, ranges) {
+func printUnindexed(w io.Writer, locale catalog.Locale, searched idmatch.Search, ranges []trail.UnindexedRange) {
+	for _, text := range idmatch.Describe(locale, searched, ranges) {
 		fmt.Fprintln(w, oneLine(text))
 	}
 }

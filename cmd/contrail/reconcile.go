@@ -16,6 +16,7 @@ import (
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -189,7 +190,7 @@ func printFates(w io.Writer, locale catalog.Locale, out *api.KeyFates, limit int
 		fmt.Fprintln(w, text("other-fields", "fields", oneLine(strings.Join(out.OtherFields, ", "))))
 	}
 	if i := slices.IndexFunc(out.Fates, func(f api.KeyFate) bool { return f.Reason == reconcile.NotIndexed }); i >= 0 {
-		printUnindexed(w, locale, out.Fates[i].Key, out.Unindexed)
+		printUnindexed(w, locale, idmatch.Search{Value: out.Fates[i].Key, FromMicros: out.FromMicros, ToMicros: out.ToMicros}, out.Unindexed)
 	}
 	if out.Duplicates > 0 {
 		fmt.Fprintln(w, text("duplicates", "n", out.Duplicates))

@@ -56,19 +56,22 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-func TestDescribeEndsWithACommand(t *testing.T) {
+func TestDescribeOffersAScanOfEveryTopic(t *testing.T) {
 	var ranges []trail.UnindexedRange
 	for _, reason := range reasons {
-		ranges = append(ranges, trail.UnindexedRange{Topic: "t-" + string(reason), Reason: reason, FromMicros: 1e6, ToMicros: 2e6})
+		ranges = append(ranges, trail.UnindexedRange{Topic: "t-" + string(reason), Reason: reason, FromMicros: 5e6, ToMicros: 6e6})
 	}
-	const want = `contrail message grep --from 1970-01-01T00:00:01Z t-unscanned -- '-it'\''s'`
+	const want = `contrail message grep --from 1970-01-01T00:00:01Z --to 1970-01-01T00:00:10Z t-unscanned -- '-it'\''s'`
 	for _, l := range []catalog.Locale{{}, {Chinese: true}} {
-		got := Describe(l, "-it's", ranges)
-		if len(got) != len(reasons)+1 || slices.Contains(got, "") || !strings.HasSuffix(got[len(reasons)], want) {
-			t.Errorf("got %q, want a sentence for each reason and then %s", got, want)
+		got := Describe(l, Search{"-it's", 1.5e6, 9.5e6}, ranges)
+		if slices.Contains(got, "") || !slices.Contains(got, want) {
+			t.Fatalf("got %q, want a sentence for each reason and then %s", got, want)
 		}
-	}
-	if got := ScanCommand("7", []trail.UnindexedRange{{Topic: "t", Reason: businessid.Hidden}}); got != "" {
-		t.Errorf("got %q, but a scan cannot search masked fields", got)
+		scans := strings.Join(got[len(reasons):], "\n")
+		for _, r := range ranges {
+			if strings.Contains(scans, r.Topic) == (r.Reason == businessid.Hidden) { // a scan cannot search masked fields
+				t.Errorf("the scans are wrong about %s: %s", r.Topic, scans)
+			}
+		}
 	}
 }

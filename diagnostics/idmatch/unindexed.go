@@ -16,10 +16,16 @@ import (
 // Section holds the text about business IDs.
 const Section catalog.Section = "ids"
 
+// OnlyNamed is the reason for a topic that indexes only the fields that its setting names. Its messages count as scanned completely.
+const OnlyNamed businessid.State = "named"
+
+// MaxRanges limits the ranges in a response.
+const MaxRanges = 100
+
 // reasons lists the reasons why IDs were not searched. The first two make an empty result unknown. The others are permanent
 // properties of a topic or a user, and would make every result unknown.
 var reasons = []businessid.State{businessid.Unscanned, businessid.Limited, businessid.Hidden, businessid.Withheld, businessid.Disabled,
-	businessid.Unreadable}
+	OnlyNamed, businessid.Unreadable}
 
 // Doubts reports whether a range makes it unknown whether a message has a value that was not found.
 func Doubts(r trail.UnindexedRange) bool { return slices.Contains(reasons[:2], r.Reason) }
@@ -31,15 +37,23 @@ func Sort(ranges []trail.UnindexedRange) {
 	})
 }
 
-// Relevant returns the ranges that matter for a value that was found in some topics. Those that every search has would only be noise.
+// Relevant returns the ranges that matter for a value that was found in some topics. A value that was found does not look like a phone
+// number, so the withheld values of other topics would only be noise.
 func Relevant(ranges []trail.UnindexedRange, foundIn func(topic string) bool) []trail.UnindexedRange {
-	return slices.DeleteFunc(ranges, func(r trail.UnindexedRange) bool { return r.Reason != businessid.Unscanned && !foundIn(r.Topic) })
+	return slices.DeleteFunc(ranges, func(r trail.UnindexedRange) bool { return r.Reason == businessid.Withheld && !foundIn(r.Topic) })
 }
 
-const topicsNamed = 3
+// topicsNamed limits the topics in a sentence, and the commands that scan them.
+const topicsNamed = 5
 
-// Describe returns a sentence for each reason among sorted ranges, and one with the command that scans the first topic for a value.
-func Describe(l catalog.Locale, value string, ranges []trail.UnindexedRange) (sentences []string) {
+// A Search is a value and the time range in which it was searched. ToMicros is 0 if the range ends now.
+type Search struct {
+	Value                string
+	FromMicros, ToMicros int64
+}
+
+// Describe returns a sentence for each reason among sorted ranges, followed by the commands that repeat a search as a scan of their topics.
+func Describe(l catalog.Locale, s Search, ranges []trail.UnindexedRange) (sentences []string) {
 	for _, reason := range reasons {
 		var topics []string
 		var until int64
@@ -59,21 +73,36 @@ func Describe(l catalog.Locale, value string, ranges []trail.UnindexedRange) (se
 		sentences = append(sentences, Section.Text(l, "unindexed."+string(reason), catalog.Values("where", where, "until", until,
 			"topics", strings.Join(topics[:min(len(topics), topicsNamed)], ", "), "more", max(len(topics)-topicsNamed, 0))))
 	}
-	if command := ScanCommand(value, ranges); command != "" {
-		sentences = append(sentences, Section.Text(l, "scan", catalog.Values("command", command)))
+	if len(ranges) >= MaxRanges {
+		sentences = append(sentences, Section.Text(l, "truncated", catalog.Values("limit", MaxRanges)))
 	}
-	return sentences
+	return append(sentences, describeScans(l, s, ranges)...)
 }
 
-// ScanCommand returns the command that searches the bodies in the first range that names a topic. It is empty if a scan cannot help.
-func ScanCommand(value string, ranges []trail.UnindexedRange) string {
-	ranges = slices.DeleteFunc(slices.Clone(ranges), func(r trail.UnindexedRange) bool { return r.Reason == businessid.Hidden })
-	if len(ranges) == 0 {
-		return ""
+// describeScans returns the commands that scan the topics of some ranges. It returns nothing if a scan cannot help.
+func describeScans(l catalog.Locale, s Search, ranges []trail.UnindexedRange) []string {
+	var topics []string
+	for _, r := range ranges {
+		if topic := cmp.Or(r.Topic, "TOPIC"); r.Reason != businessid.Hidden && !slices.Contains(topics, topic) {
+			topics = append(topics, topic)
+		}
 	}
-	r := ranges[max(0, slices.IndexFunc(ranges, func(r trail.UnindexedRange) bool { return r.Topic != "" }))]
-	from := min(r.FromMicros, ranges[0].FromMicros)
-	return fmt.Sprintf("contrail message grep --from %s %s %s", time.UnixMicro(from).UTC().Format(time.RFC3339), quote(cmp.Or(r.Topic, "TOPIC")), lastArgument(value))
+	if len(topics) == 0 {
+		return nil
+	}
+	// A topic's range may be shorter, but its other messages can have the value in a field that is not indexed.
+	flags := "--from " + time.UnixMicro(s.FromMicros).UTC().Format(time.RFC3339)
+	if s.ToMicros != 0 {
+		flags += " --to " + time.UnixMicro(s.ToMicros).Add(time.Second).UTC().Format(time.RFC3339)
+	}
+	lines := []string{Section.Text(l, "scan", nil)}
+	for _, topic := range topics[:min(len(topics), topicsNamed)] {
+		lines = append(lines, fmt.Sprintf("contrail message grep %s %s %s", flags, quote(topic), lastArgument(s.Value)))
+	}
+	if len(topics) > topicsNamed {
+		lines = append(lines, Section.Text(l, "scan-more", catalog.Values("topics", strings.Join(topics[topicsNamed:], ", "))))
+	}
+	return lines
 }
 
 // ExplainCommand returns the command that follows a value in one field, which is empty for the keys.

@@ -97,7 +97,8 @@ const AnyField = "*"
 type UnindexedRange struct {
 	Topic string `json:"topic"` // empty for all topics
 	// unscanned (recorded by an earlier version, or while the index was off on the node), limited (beyond a limit of the scan),
-	// off (the topic's setting), unreadable (binary or free text) or withheld (like a phone or card number)
+	// off (the topic's setting), named (that setting names other fields), unreadable (binary or free text), hidden (masked)
+	// or withheld (like a phone or card number)
 	Reason     businessid.State `json:"reason"`
 	FromMicros int64            `json:"fromMicros"` // start of the range, in Unix microseconds
 	ToMicros   int64            `json:"toMicros"`   // end of the range, in Unix microseconds

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
@@ -34,9 +36,6 @@ func (c *Call) SearchesIDs(value, field string) (bool, error) {
 	}
 	return c.IndexesIDs(), nil
 }
-
-// maxUnindexed limits the ranges in a response.
-const maxUnindexed = 100
 
 // Unindexed returns the ranges in which the user could not search all business IDs, the most important first. They do not depend
 // on the value, so they reveal nothing about it. Without topics, it covers all that the user may read. If the query fails, the whole
@@ -65,12 +64,24 @@ func (c *Call) Unindexed(ctx context.Context, from, to int64, topics ...string) 
 	})
 	idmatch.Sort(ranges)
 	var kept []trail.UnindexedRange
-	for i := 0; i < len(ranges) && len(kept) < maxUnindexed; i++ {
+	for i := 0; i < len(ranges) && len(kept) < idmatch.MaxRanges; i++ {
 		if !c.isSystemTopic(ranges[i].Topic) {
 			kept = append(kept, ranges[i])
 		}
 	}
 	return kept
+}
+
+// WithOnlyNamed adds a range to a result of Unindexed for each of some topics that now indexes only the fields that it names.
+func WithOnlyNamed(ctx context.Context, ranges []trail.UnindexedRange, topics []inspect.Topic, from, to int64) []trail.UnindexedRange {
+	for i := range topics {
+		t := &topics[i]
+		if rule := manage.IDRule(t); !rule.IsOff() && !rule.HasDefaults() && !t.System && CanRead(ctx, t.Name) {
+			ranges = append(ranges, trail.UnindexedRange{Topic: t.Name, Reason: idmatch.OnlyNamed, FromMicros: from, ToMicros: to})
+		}
+	}
+	idmatch.Sort(ranges)
+	return ranges[:min(len(ranges), idmatch.MaxRanges)]
 }
 
 func (c *Call) isSystemTopic(name string) bool {
@@ -89,8 +100,14 @@ func QualifyUnindexed(ranges []trail.UnindexedRange, answer *trail.Answer, reaso
 }
 
 // DescribeUnindexed returns the English sentences about ranges, for an error.
-func DescribeUnindexed(value string, ranges []trail.UnindexedRange) string {
-	return strings.Join(idmatch.Describe(catalog.Locale{}, Clip(value), ranges), " ")
+func DescribeUnindexed(value string, fromMicros int64, ranges []trail.UnindexedRange) string {
+	lines := idmatch.Describe(catalog.Locale{}, idmatch.Search{Value: Clip(value), FromMicros: fromMicros}, ranges)
+	for i, line := range lines {
+		if strings.HasPrefix(line, "contrail ") && i < len(lines)-1 {
+			lines[i] += ";"
+		}
+	}
+	return strings.Join(lines, " ")
 }
 
 // AmbiguousProblem turns an *idmatch.AmbiguousError into a Problem, and returns other errors unchanged.

@@ -72,7 +72,11 @@ func Explain(c *call.Call, in *explainQuery) (*api.Explanation, error) {
 	if in.Kind == "" && (x.Kind == kindNothing || noSuchKey) {
 		x.missingTopic()
 	}
-	x.Unsearched = idmatch.Describe(x.locale, call.Clip(x.What), x.unindexed)
+	searched := idmatch.Search{Value: call.Clip(x.What), FromMicros: from}
+	if x.endsEarly {
+		searched.ToMicros = to
+	}
+	x.Unsearched = idmatch.Describe(x.locale, searched, x.unindexed)
 	x.write()
 	if bool(in.Subject) && x.Kind != kindNothing {
 		x.Subject = &x.subject

@@ -99,6 +99,23 @@ func (in *journeyQuery) follow(c *call.Call, q trail.Query) (_ *api.KeyJourney, 
 // JourneyOf follows the key or the trace of q through its time range. A key is also searched as a business ID, and q.Field is
 // the field as the user has named it.
 func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney {
+	j := polledJourneyOf(c, ctx, q)
+	if withIDs, _ := c.SearchesIDs(q.Key, q.Field); withIDs && dependsOnIDs(&j) {
+		others := slices.DeleteFunc(slices.Clone(c.Broker.InspectTopics()), func(t inspect.Topic) bool {
+			return slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Topic == t.Name })
+		})
+		j.Unindexed = call.WithOnlyNamed(ctx, j.Unindexed, others, j.FromMicros, j.ToMicros)
+	}
+	return j
+}
+
+// dependsOnIDs reports whether a search has found a business ID or nothing, rather than only keys.
+func dependsOnIDs(j *api.KeyJourney) bool {
+	return j.Answer != trail.Failed && (len(j.Stops) == 0 || slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Field != "" }))
+}
+
+// polledJourneyOf is JourneyOf without the topics that index only named fields. Listing those is too costly for a request that polls.
+func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney {
 	ctx = trail.ForLookup(ctx)
 	from, to, byKey := q.FromMicros, q.ToMicros, q.Key != ""
 	out := api.KeyJourney{Key: cmp.Or(q.Key, q.Trace), FromMicros: from, ToMicros: to, Now: time.Now().UnixMilli()}
@@ -157,8 +174,7 @@ func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney 
 	j.Annotate(topics, &out.Coverage, out.Now*1000)
 	out.Stops, out.Notes, out.Summary = j.Stops, j.Notes, j.Summary(out.Coverage.Complete())
 	out.Urgent, out.Findings = j.MostUrgent(), findingsOfStops(c, j.Stops, topics, time.UnixMilli(out.Now))
-	byID := slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Field != "" })
-	if withIDs && out.Answer != trail.Failed && (byID || len(j.Stops) == 0) {
+	if withIDs && dependsOnIDs(&out) {
 		addUnindexed(c, ctx, &out)
 	}
 	return out

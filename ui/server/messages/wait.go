@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/journey"
@@ -73,7 +74,8 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 		return nil, &call.Problem{Status: http.StatusConflict, Title: "the outcome is unknown", Detail: "the trail is off",
 			Next: "set trail.engine"}
 	}
-	if _, err := c.SearchesIDs(in.Key, in.Field); err != nil {
+	withIDs, err := c.SearchesIDs(in.Key, in.Field)
+	if err != nil {
 		return nil, err
 	}
 	if err := c.Hold(c.Waits); err != nil {
@@ -100,7 +102,11 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 		case progress == journey.Missed:
 			return nil, unmet("the key had another outcome", &expected, &j, stop, v)
 		case left <= 0:
-			return nil, unmet(fmt.Sprintf("the key had no outcome within %v", timeout), &expected, &j, stop, v)
+			p := unmet(fmt.Sprintf("the key had no outcome within %v", timeout), &expected, &j, stop, v)
+			if withIDs && !slices.ContainsFunc(j.Stops, expected.Concerns) && (stop == nil || stop.Kind != journey.Refused) {
+				explainUnseen(c, p, &expected, &j)
+			}
+			return nil, p
 		}
 		if err := c.Pause(min(pause, left)); err != nil {
 			return nil, err
@@ -135,7 +141,7 @@ func (in *waitQuery) lookUp(c *call.Call, x *journey.Expectation) (j api.KeyJour
 	}
 	var ambiguous error
 	err = c.Round(func(ctx context.Context) {
-		j = JourneyOf(c, ctx, q)
+		j = polledJourneyOf(c, ctx, q)
 		if in.Field == "" && c.IndexesIDs() && j.Answer != trail.Failed && !slices.ContainsFunc(j.Stops, x.Concerns) {
 			ambiguous = lookUpIDs(c, ctx, q, x, &j)
 		}
@@ -147,7 +153,7 @@ func (in *waitQuery) lookUp(c *call.Call, x *journey.Expectation) (j api.KeyJour
 // lookUpIDs replaces j, in which the group has no message with the key, if it has one with that business ID.
 func lookUpIDs(c *call.Call, ctx context.Context, q trail.Query, x *journey.Expectation, j *api.KeyJourney) error {
 	q.Field = ""
-	byID := JourneyOf(c, trail.WithoutWaiting(ctx), q)
+	byID := polledJourneyOf(c, trail.WithoutWaiting(ctx), q)
 	concerns := func(s journey.Stop) bool { return s.Field != "" && x.Concerns(s) }
 	// The message with the key may not have been sent yet, so the number of a user or a product must not end the wait.
 	mayCollide := func(s journey.Stop) bool {
@@ -199,7 +205,7 @@ func awaitedTopics(c *call.Call, x *journey.Expectation) (topics []string) {
 }
 
 // unmet explains why a wait has failed. The stop and the verdict may be nil.
-func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journey.Stop, v *verdict.Verdict) error {
+func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journey.Stop, v *verdict.Verdict) *call.Problem {
 	p := &call.Problem{Status: http.StatusConflict, Title: title, Next: "see its messages with contrail explain"}
 	switch {
 	case v != nil:
@@ -229,7 +235,36 @@ func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journe
 		p.Detail = "its messages are unknown: " + j.Reason
 	}
 	if len(j.Stops)+len(j.Fields) == 0 && len(j.Unindexed) > 0 {
-		p.Next = call.DescribeUnindexed(j.Key, j.Unindexed)
+		p.Next = call.DescribeUnindexed(j.Key, j.FromMicros, j.Unindexed)
 	}
 	return p
+}
+
+// explainUnseen amends the problem of a wait that has found no message for the group, if the group's topics may still have one: in
+// another field, or where business IDs were not searched.
+func explainUnseen(c *call.Call, p *call.Problem, x *journey.Expectation, j *api.KeyJourney) {
+	names := awaitedTopics(c, x)
+	if len(names) == 0 {
+		return
+	}
+	if others := unshownMatches(j.Fields, names, idmatch.Own); len(others) > 0 {
+		p.Detail += fmt.Sprintf("; the group consumes %s, where the value occurs in the field %s", others[0].Topic, others[0].Field)
+		p.Next = "to wait for those messages, pass --field " + others[0].Field
+		return
+	}
+	var topics []inspect.Topic
+	for _, name := range names {
+		t, _ := c.Broker.InspectTopic(name)
+		topics = append(topics, t)
+	}
+	var ranges []trail.UnindexedRange
+	_ = c.Round(func(ctx context.Context) { // the problem is true without them
+		ranges = call.WithOnlyNamed(ctx, c.Unindexed(ctx, j.FromMicros, j.ToMicros, names...), topics, j.FromMicros, j.ToMicros)
+	})
+	// If a field was found, the advice to name it is more likely to help.
+	if onlyField := len(j.Stops) == 0 && len(j.Fields) > 0; len(ranges) == 0 || onlyField {
+		return
+	}
+	p.Detail += "; not all business IDs in the group's topics could be searched"
+	p.Next = call.DescribeUnindexed(j.Key, j.FromMicros, ranges)
 }

@@ -105,6 +105,9 @@ func (r *Rule) String() string {
 // IsOff reports whether the rule indexes nothing.
 func (r *Rule) IsOff() bool { return !r.auto && len(r.fields) == 0 }
 
+// HasDefaults reports whether the rule includes the fields of [Auto].
+func (r *Rule) HasDefaults() bool { return r.auto }
+
 // Fields returns the fields that the rule names, as the user wrote them.
 func (r *Rule) Fields() []string { return slices.Clone(r.fields) }
 

@@ -145,6 +145,7 @@ func TestBusinessIDLookups(t *testing.T) {
 	f.checkReusedOffsets()
 	f.checkMixedTopics()
 	f.checkCounters()
+	f.checkUnsearchedTopics()
 }
 
 func (f *idFixture) checkJourneys() {

@@ -90,3 +90,15 @@ func (f *idFixture) checkCounters() {
 	f.wantStops("/keys/10400?field=id", "created-0 id")
 	f.want(http.StatusBadRequest, "/keys/10400/wait?group=billing&timeout=0s", "merchantOrderId, payOrderId")
 }
+
+// checkUnsearchedTopics checks that the story of an order names the topics in which its other messages could not be found.
+func (f *idFixture) checkUnsearchedTopics() {
+	const order = `{"orderSn":"SO-PART-1","couponCode":"C-9"}`
+	f.addTopic("coupons", `,"idFields":"couponCode"`, [2]string{order})
+	f.addTopic("search", `,"idFields":"off"`, [2]string{order})
+	f.send("payments", "part", order)
+	f.wantStops("/keys/SO-PART-1", "part orderSn")
+	f.want(http.StatusOK, "/keys/SO-PART-1", `"topic":"coupons","reason":"named"`, `"topic":"search","reason":"off"`, `"topic":"notes","reason":"unreadable"`)
+	f.want(http.StatusOK, "/explain?what=SO-PART-2&from=1000000000000000", "grep --from 2001-09-09T01:46:40Z search SO-PART-2", "coupons", "notes")
+	f.want(http.StatusConflict, "/keys/SO-PART-1/wait?group=billing&timeout=0s", "turned off", " search SO-PART-1")
+}

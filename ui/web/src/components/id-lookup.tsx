@@ -42,8 +42,19 @@ export function OtherFields({ fields }: { fields?: string[] }): ReactNode {
 
 const maxRanges = 5
 
+type TimeRange = Pick<UnindexedRange, 'fromMicros' | 'toMicros'>
+
 /** Lists the messages in which a value could not be searched as a business ID, with links that scan their bodies. */
-export function Unindexed({ ranges, value }: { ranges?: UnindexedRange[]; value?: string }): ReactNode {
+export function Unindexed({
+  ranges,
+  value,
+  searched,
+}: {
+  ranges?: UnindexedRange[]
+  value?: string
+  /** The time range of the scans. The default is that of each topic's unindexed messages. */
+  searched?: TimeRange
+}): ReactNode {
   const w = useT().idLookup
   if (!ranges?.length) return null
   return (
@@ -63,7 +74,7 @@ export function Unindexed({ ranges, value }: { ranges?: UnindexedRange[]; value?
               )}
             </span>{' '}
             {r.topic && r.reason !== 'hidden' && (
-              <AppLink to="/topics/$topic/search" params={{ topic: r.topic }} search={scanOf(r, value)}>
+              <AppLink to="/topics/$topic/search" params={{ topic: r.topic }} search={scanOf(searched ?? r, value)}>
                 {w.scan}
               </AppLink>
             )}
@@ -75,7 +86,7 @@ export function Unindexed({ ranges, value }: { ranges?: UnindexedRange[]; value?
   )
 }
 
-function scanOf(r: UnindexedRange, text?: string): Record<string, string | undefined> {
+function scanOf(r: TimeRange, text?: string): Record<string, string | undefined> {
   const second = (micros: number): number => Math.floor(micros / 1e6) * 1000
   return { last: undefined, ...toUrl({ from: second(r.fromMicros), to: second(r.toMicros) + 1000 }), text }
 }

@@ -30,6 +30,7 @@ export const idLookup = {
     hidden: 'masked fields',
     withheld: 'values that look like phone, card or identity numbers',
     off: 'business IDs are turned off',
+    named: 'only the fields that the topic names',
     unreadable: 'binary or free-text bodies',
   } as Record<string, string>,
   scan: 'Scan bodies',

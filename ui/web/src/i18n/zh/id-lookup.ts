@@ -29,6 +29,7 @@ export const idLookup: typeof en = {
     hidden: '已脱敏的字段',
     withheld: '形似手机号、卡号或证件号的值',
     off: '已关闭业务 ID 索引',
+    named: '只索引主题指定的字段',
     unreadable: '消息体是二进制或自由文本',
   },
   scan: '扫描消息体',

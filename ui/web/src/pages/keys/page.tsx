@@ -96,7 +96,7 @@ function Journey({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): Re
             )}
             <Notes journey={j} />
             <Waterfall {...story} />
-            <Unindexed ranges={j.unindexed} value={j.key} />
+            <Unindexed ranges={j.unindexed} value={j.key} searched={j} />
           </>
         )}
         <RelatedFindings findings={j.findings} />
@@ -119,7 +119,7 @@ function Absence({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): Re
         title={onlyUnindexed ? w.noneFound : t.lifecycle.results[j.answer]}
       >
         {!onlyUnindexed && <p>{j.reason}</p>}
-        <Unindexed ranges={j.unindexed} value={j.key} />
+        <Unindexed ranges={j.unindexed} value={j.key} searched={j} />
       </StatusMessage>
     )
   if (j.answer !== 'nothing') return null
@@ -127,7 +127,7 @@ function Absence({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): Re
     <StatusMessage tone="none" title={j.reason ? w.noneFound : none}>
       {j.reason && <p className="wf-summary">{j.reason}</p>}
       <p>{w.noneText[kind](new Date(j.fromMicros / 1000).toLocaleString())}</p>
-      <Unindexed ranges={j.unindexed} value={j.key} />
+      <Unindexed ranges={j.unindexed} value={j.key} searched={j} />
       {kind === 'key' && <SimilarKeys text={j.key} />}
     </StatusMessage>
   )
