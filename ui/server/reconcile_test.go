@@ -105,7 +105,7 @@ func TestReconciliationPagesAndExports(t *testing.T) {
 	}
 	export := "/api/v1/reconciliation/export" + reconciled + "&row=once&format=csv"
 	if body := c.get(t, export).Body.String(); !strings.HasSuffix(body,
-		"queueOffset\r\n'=k0,once,first-attempt,1,false,,ID0,,2023-11-14T22:13:20.000Z,broker-a,0,0\r\n") {
+		"queueOffset,businessId\r\n'=k0,once,first-attempt,1,false,,ID0,,2023-11-14T22:13:20.000Z,broker-a,0,0,\r\n") {
 		t.Errorf("got %q", body)
 	}
 	ledger.err = errors.New("the engine died")

@@ -52,7 +52,7 @@ func (f *idFixture) checkMixedTopics() {
 	f.wantFound("renamed", `{"keys":["501","502","503","504","505"]}`, "orderSn, orderNo", "found", "found", "found", "never", "found")
 	f.wantFound("renamed", `{"keys":["501","503"],"field":"orderSn"}`, "orderSn", "found", "no-field")
 
-	f.addTopic("unindexed", "", [][2]string{{`{"businessKey1":"601","userId":3}`}}...)
+	f.addTopic("unindexed", "", [][2]string{{`{"param1":"601","userId":3}`}}...)
 	f.wantFound("unindexed", `{"keys":["601"]}`, "", "no-field")
 
 	f.addTopic("some-keys", "", [][2]string{{`{}`, "701"}, {`{"orderSn":702}`}}...)
