@@ -753,8 +753,11 @@ no-data.no-ids:
   en: "None of the messages has the rule's ID field in the index. The topic's page lists the indexed fields. If the ID is also the message's key, add (key) to the field."
   zh: "索引中没有任何消息带有此规则的 ID 字段。主题页面列出了已索引的字段。如果该 ID 同时是消息的 Key，请在字段中加上 (key)。"
 no-data.ids-unindexed:
-  en: "The other topic has messages whose business IDs are not indexed, so the missing IDs may have arrived. Check them with contrail message grep."
-  zh: "另一个主题中有消息的业务 ID 未建立索引，缺少的 ID 可能已经到达。请使用 contrail message grep 核对。"
+  en: "The other topic has messages whose business IDs are not indexed, or that lack the usual field, so the missing IDs may have arrived. Check them with contrail message grep, and check the topic's ID fields."
+  zh: "另一个主题中有消息的业务 ID 未建立索引，或缺少通常的字段，因此缺失的 ID 可能已经到达。请用 contrail message grep 核对，并检查该主题的 ID 字段。"
+no-data.ids-never-matched:
+  en: "The other topic has messages, but none has had one of these business IDs in an indexed field. Check the rule's fields, or name the field in the other topic's settings."
+  zh: "另一个主题有消息，但其已索引的字段中从未出现这些业务 ID。请检查规则的字段，或在该主题的设置中指定 ID 所在的字段。"
 no-data.no-room:
   en: "It has matches without an alert, because the limit on alerts, or its team's share of that limit, is used up."
   zh: "告警数量已达上限或所属团队的配额已用完，部分匹配项没有生成告警。"

@@ -145,11 +145,11 @@ read-index-off:
   en: "This node does not index business IDs, so only keys and trace IDs are followed."
   zh: "此节点未对业务 ID 建立索引，因此只跟踪 Key 和 Trace ID。"
 unindexed-earlier:
-  en: "{messages:count|message|messages} in {topic} could not be followed, because business IDs there are not indexed or are masked. A search in the bodies can find an ID."
-  zh: "{topic} 中有 {messages:number} 条消息的业务 ID 未建立索引或已脱敏，无法跟踪。可搜索消息体来查找 ID。"
+  en: "{messages:count|message|messages} in {topic} could not be followed, because their business IDs are not indexed, are masked or are in another field. A search in the bodies can find an ID."
+  zh: "{topic} 中有 {messages:number} 条消息的业务 ID 未建立索引、已脱敏或位于其他字段，无法跟踪。可搜索消息体来查找 ID。"
 unindexed-later:
-  en: "An ID from before {until:time} may have arrived in {messages:count|message|messages} whose business IDs are not indexed or are masked. A search in the bodies can check it."
-  zh: "有 {messages:number} 条后续消息的业务 ID 未建立索引或已脱敏，{until:time} 之前的 ID 可能已随它们到达。可搜索消息体进行核对。"
+  en: "An ID from before {until:time} may have arrived in {messages:count|message|messages} whose business IDs are not indexed or are masked, or that lack the followed field. It may have been renamed, or removed from the topic's ID fields. A search in the bodies can check an ID."
+  zh: "有 {messages:number} 条后续消息的业务 ID 未建立索引、已脱敏或缺少所跟踪的字段（该字段可能已改名，或已从主题的 ID 字段中移除），{until:time} 之前的 ID 可能已随它们到达。可搜索消息体进行核对。"
 
 # The list of stopped keys.
 values-expired:

@@ -25,6 +25,7 @@ const (
 	NoKeys    = "no-keys"             // none of the messages has a key
 	NoIDs     = "no-ids"              // none of the messages has the rule's business ID in the trail
 	Unindexed = "ids-unindexed"       // the other topic has messages whose business IDs are not in the trail
+	NoMatch   = "ids-never-matched"   // the other topic has messages, but none has had one of the business IDs
 )
 
 // lookback is how far before a query's range the group's last activity is searched for, in microseconds.
@@ -70,15 +71,25 @@ func Consumed(ctx context.Context, t trail.Deadlines, q trail.DeadlineQuery, gro
 
 // Matched checks that the keys or business IDs of the messages of q appeared in another topic.
 func Matched(ctx context.Context, t trail.Deadlines, q trail.DeadlineQuery, otherTopic string) (r Result, err error) {
-	r.Misses, err = t.Unmatched(ctx, q, otherTopic)
+	if new(q.FollowUp(otherTopic)).ByID() {
+		r.Misses, err = unmatchedIDs(ctx, t, q, otherTopic)
+	} else {
+		r.Misses, err = t.Unmatched(ctx, q, otherTopic)
+	}
 	if errors.Is(err, trail.ErrNoIDIndex) {
 		return Result{Unknown: NoIDs}, nil
+	}
+	hasNeverMatched := errors.Is(err, trail.ErrNeverFollowed)
+	if hasNeverMatched {
+		err = nil
 	}
 	switch total, missed := r.Sum(); {
 	case !complete(&r.Coverage):
 		r.Unknown = Gap
 	case r.Uncertain > missed: // a few uncertain messages must not silence an alert about many certain ones
 		r.Unknown = Unindexed
+	case hasNeverMatched:
+		r.Unknown = NoMatch
 	case total == 0 && r.Unchecked > 0 && len(q.Fields) > 0:
 		r.Unknown = NoIDs
 	case total == 0 && r.Unchecked > 0:

@@ -32,6 +32,7 @@ func TestAcceptedTags(t *testing.T) {
 }
 
 type fakeTrail struct {
+	trail.Deadlines
 	current, earlier         []string // subscriptions
 	total, missed, unchecked uint64
 	settles                  bool

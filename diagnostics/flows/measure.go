@@ -83,8 +83,11 @@ func (s *Survey) measure(l *Link) *measurement {
 		// Keys that were repaired have taken very long, and must not count as usual.
 		out.usual = max(out.usual, min(2*out.p99, 10*max(out.median, delays[len(delays)/4])))
 	}
-	sent := s.undeliveredKeys(l)
-	out.unindexed = s.shapes.unindexed(l.From, new(l.FollowUp()), s.shapes)
+	sent, absent := s.undeliveredKeys(l), 0
+	for _, p := range out.passages {
+		absent += order(p.state == missing && !sent[p.key.text] && s.lateness(s.Periods, p.AppendedMicros, out.usual) == missing)
+	}
+	out.unindexed = s.shapes.unindexed(l.From, new(l.FollowUp()), s.shapes, absent*int(out.oneIn))
 	for i := range out.passages {
 		switch p := &out.passages[i]; {
 		case p.state != missing:

@@ -29,8 +29,7 @@ const (
 
 // A Source is the part of the trail that flows are derived from.
 type Source interface {
-	trail.Flows
-	IDHasher() *trail.IDHasher
+	IDSource
 	Coverage(ctx context.Context, fromMicros, toMicros int64) trail.Coverage
 	Rates(ctx context.Context, fromMicros, toMicros, stepMicros int64, topic, group string) ([]trail.Rate, error)
 }

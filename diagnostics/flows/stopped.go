@@ -141,9 +141,13 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 		return nil, coverage, err
 	}
 	// Count these last, so that they include every message that the search for follow-ups has seen.
-	u, err := CountUnindexed(ctx, s.source, l.From, new(l.FollowUp()), Period{stops[0].StoredMicros, math.MaxInt64})
+	absent := 0
 	for i := range stops {
-		if stop := &stops[i]; stop.StoredMicros <= u.UntilMicros && (stop.Reason == Consumed || stop.Reason == NoGroup) {
+		absent += order(stops[i].Reason == Consumed || stops[i].Reason == NoGroup)
+	}
+	u, err := CountUnindexed(ctx, s.source, l.From, new(l.FollowUp()), Period{stops[0].StoredMicros, math.MaxInt64}, absent)
+	for i := range stops {
+		if stop := &stops[i]; stop.StoredMicros <= max(u.UntilMicros, r.Unindexed.UntilMicros) && (stop.Reason == Consumed || stop.Reason == NoGroup) {
 			stop.Reason = Unknown
 		}
 	}
@@ -256,7 +260,7 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 		return nil, trail.Coverage{}, err
 	}
 	if !s.Whole { // the sample has counted them only in its periods
-		if r.Unindexed, err = CountUnindexed(ctx, s.source, l.From, &q.FollowUp, Period{q.FromMicros, s.q.NowMicros}); err != nil {
+		if r.Unindexed, err = CountUnindexed(ctx, s.source, l.From, &q.FollowUp, Period{q.FromMicros, s.q.NowMicros}, 0); err != nil {
 			return nil, trail.Coverage{}, err
 		}
 	}

@@ -2,11 +2,10 @@ package flows
 
 import (
 	"context"
-	"math"
 	"slices"
 	"strings"
+	"time"
 
-	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -16,13 +15,24 @@ type Unindexed struct {
 	Later   uint64 `json:"later"`   // in the step itself, or an alternative
 	// when the last of those later messages was stored, in Unix microseconds; an older ID that has not arrived is unknown
 	UntilMicros int64 `json:"untilMicros"`
+
+	fieldlessUntil int64
 }
 
-// shapes counts the messages of some topics by their ID fields.
-type shapes map[string]*trail.StepShape
+// FieldlessUntil is like UntilMicros, but only for the messages that were indexed without the followed field.
+func (u Unindexed) FieldlessUntil() int64 { return u.fieldlessUntil }
+
+// shapes counts the messages of some topics by their ID fields and by minute.
+type shapes map[shapeKey]*trail.StepShape
+
+type shapeKey struct {
+	kind   string
+	minute int64
+}
 
 func (all shapes) add(shape *trail.StepShape) {
-	key := strings.Join(slices.Concat([]string{shape.Topic, shape.Destination(), shape.Tag, string(shape.IDs.State)}, shape.Keys, shape.IDs.Fields), "\x00")
+	kind := strings.Join(slices.Concat([]string{shape.Topic, shape.Destination(), shape.Tag, string(shape.IDs.State)}, shape.Keys, shape.IDs.Fields), "\x00")
+	key := shapeKey{kind, shape.FirstMicros / time.Minute.Microseconds()}
 	known := all[key]
 	if known == nil {
 		all[key] = new(*shape)
@@ -33,56 +43,50 @@ func (all shapes) add(shape *trail.StepShape) {
 	known.AppendedMicros = max(known.AppendedMicros, shape.AppendedMicros)
 }
 
-// unindexed counts a link's messages. history must include them, and may also have earlier ones.
-func (all shapes) unindexed(from trail.FlowStep, f *trail.FollowUp, history shapes) (u Unindexed) {
+// unindexed counts a link's messages, given the number of IDs that seem to be missing. history must include those messages, and may
+// also have earlier ones.
+func (all shapes) unindexed(from trail.FlowStep, f *trail.FollowUp, history shapes, missing int) (u Unindexed) {
 	if !f.ByID() {
 		return u
 	}
-	workedSince := int64(math.MaxInt64)
-	for _, shape := range history {
-		if f.IsNext(&shape.Message) && f.CarriesField(&shape.Message) {
-			workedSince = min(workedSince, shape.FirstMicros)
-		}
-	}
-	// A field that the default rule ignores is missing from the messages that were sent before the topic named it.
-	isNamed := workedSince != math.MaxInt64 &&
-		slices.ContainsFunc(f.NextFields, func(field string) bool { return !businessid.IsIndexedByDefault(field) })
+	t := timelineOf(history, from, f)
+	suspectUntil := t.suspects(f, missing)
 	for key, shape := range all {
-		switch m := &shape.Message; {
-		case from.Has(m) && !m.Hidden() && f.MayExpectMore(m):
+		switch m, until := &shape.Message, suspectUntil[key.kind]; {
+		case from.Has(m) && !m.Hidden() && (f.MayExpectMore(m) || t.hasLostField(key.kind)):
 			u.Earlier += shape.Count
-		case f.IsNext(m) && (f.MayCarryMore(m) || !f.CarriesField(m) && isNew(history[key], workedSince)):
+		case f.IsNext(m) && f.MayCarryMore(m):
 			u.Later, u.UntilMicros = u.Later+shape.Count, max(u.UntilMicros, m.AppendedMicros)
-		case f.IsNext(m) && isNamed && !f.CarriesField(m) && shape.FirstMicros < workedSince:
-			u.Later, u.UntilMicros = u.Later+shape.Count, max(u.UntilMicros, min(m.AppendedMicros, workedSince))
+		case until > 0 && shape.FirstMicros <= until:
+			u.Later, u.fieldlessUntil = u.Later+shape.Count, max(u.fieldlessUntil, min(m.AppendedMicros, until))
 		}
 	}
+	u.UntilMicros = max(u.UntilMicros, u.fieldlessUntil)
 	return u
 }
 
-// isNew reports whether a shape first appeared much later than its own pace can explain. If such messages lack the followed field,
-// a deployment may have renamed it, or the topic may no longer index it. Other events that a topic has always had do not count.
-func isNew(shape *trail.StepShape, sinceMicros int64) bool {
-	const minMessages, intervals = 3, 10
-	return shape.Count >= minMessages && shape.FirstMicros-sinceMicros > intervals*(shape.AppendedMicros-shape.FirstMicros)/int64(shape.Count-1)
+// topicsOf returns the topics of a link's steps.
+func topicsOf(from trail.FlowStep, f *trail.FollowUp) []string {
+	topics := []string{from.Topic}
+	for _, step := range f.In {
+		topics = append(topics, step.Topic)
+	}
+	return topics
 }
 
-// CountUnindexed checks every message of a link in a time range.
-func CountUnindexed(ctx context.Context, source trail.Flows, from trail.FlowStep, f *trail.FollowUp, p Period) (Unindexed, error) {
+// CountUnindexed checks every message of a link in a time range, in which a number of IDs seem to be missing. If f accepts any field,
+// pass the result of WithMatchedFields instead.
+func CountUnindexed(ctx context.Context, source trail.Flows, from trail.FlowStep, f *trail.FollowUp, p Period, missing int) (Unindexed, error) {
 	if !f.ByID() {
 		return Unindexed{}, nil
 	}
-	var later []string
-	for _, step := range f.In {
-		later = append(later, step.Topic)
-	}
-	all, history := shapes{}, shapes{}
-	if err := source.StepShapes(ctx, p.FromMicros-trail.FollowUpLead.Microseconds(), p.FromMicros, later, history.add); err != nil {
+	all, history, topics := shapes{}, shapes{}, topicsOf(from, f)
+	if err := source.StepShapes(ctx, p.FromMicros-trail.FollowUpLead.Microseconds(), p.FromMicros, topics, history.add); err != nil {
 		return Unindexed{}, err
 	}
-	err := source.StepShapes(ctx, p.FromMicros, p.ToMicros, append(later, from.Topic), func(shape *trail.StepShape) {
+	err := source.StepShapes(ctx, p.FromMicros, p.ToMicros, topics, func(shape *trail.StepShape) {
 		all.add(shape)
 		history.add(shape)
 	})
-	return all.unindexed(from, f, history), err
+	return all.unindexed(from, f, history, missing), err
 }

@@ -16,7 +16,7 @@ func TestMessagesFromBeforeAFieldWasNamedAreUnindexed(t *testing.T) {
 				IDs: trail.IDSet{State: businessid.Complete, Fields: fields}}})
 		}
 		f := &trail.FollowUp{In: []trail.FlowStep{{Topic: "payments"}}, Fields: []string{"orderSn"}, NextFields: []string{field}}
-		if u := all.unindexed(trail.FlowStep{Topic: "orders"}, f, all); u.UntilMicros != wantUntil {
+		if u := all.unindexed(trail.FlowStep{Topic: "orders"}, f, all, 1); u.UntilMicros != wantUntil {
 			t.Errorf("%s: got %+v, want follow-ups to be unknown until %d", field, u, wantUntil)
 		}
 	}

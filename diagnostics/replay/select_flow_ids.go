@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -31,6 +32,11 @@ func (s *Sources) unfollowedByID(ctx context.Context, sel *Selection) (ids []str
 	}
 	q := trail.UnfollowedQuery{Step: trail.FlowStep{Topic: sel.Topic, Tag: sel.Tag}, FollowUp: sel.followUp(), Wholly: true,
 		FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}
+	since := flows.Period{FromMicros: sel.FromMicros, ToMicros: math.MaxInt64}
+	withLead := flows.Period{FromMicros: sel.FromMicros - trail.FollowUpLead.Microseconds(), ToMicros: math.MaxInt64}
+	if q.FollowUp, _, err = flows.WithIndexedNames(ctx, s.Trail, q.Step, q.FollowUp, withLead); err != nil {
+		return nil, false, selectionError(sel, err)
+	}
 	storedMicros := map[string]int64{}
 	err = s.Trail.Unfollowed(ctx, q, func(m *trail.Message) error {
 		if first, known := storedMicros[m.ID]; !known || m.AppendedMicros < first {
@@ -41,15 +47,18 @@ func (s *Sources) unfollowedByID(ctx context.Context, sel *Selection) (ids []str
 		}
 		return nil
 	})
+	if err == nil && len(q.NextFields) == 0 && len(storedMicros) > 0 {
+		q.FollowUp, err = flows.WithMatchedFields(ctx, s.Trail, q.Step, q.FollowUp, flows.Period{FromMicros: sel.FromMicros, ToMicros: time.Now().UnixMicro()})
+	}
 	if err != nil {
 		return nil, false, selectionError(sel, err)
 	}
 	// Look for unindexed messages last, so that none of those that the search has seen is missed.
-	u, err := flows.CountUnindexed(ctx, s.Trail, q.Step, &q.FollowUp, flows.Period{FromMicros: sel.FromMicros, ToMicros: math.MaxInt64})
 	found := len(storedMicros)
+	u, err := flows.CountUnindexed(ctx, s.Trail, q.Step, &q.FollowUp, since, found)
 	maps.DeleteFunc(storedMicros, func(_ string, at int64) bool { return at <= u.UntilMicros })
 	if err == nil && found > 0 && len(storedMicros) == 0 {
-		err = invalid("some messages of %s have business IDs that are not indexed, so IDs that seem to have stopped may have arrived: "+
+		err = invalid("some messages of %s have business IDs that are not indexed, or lack the usual field, so IDs that seem to have stopped may have arrived: "+
 			"check them with contrail message grep, and replay their messages by ID", some(sel.Next))
 	}
 	return slices.Sorted(maps.Keys(storedMicros)), u.Earlier+u.Later == 0, err

@@ -88,7 +88,7 @@ func (s *Reader) Unconsumed(ctx context.Context, q trail.DeadlineQuery, group st
 
 // Unmatched implements trail.Deadlines.
 func (s *Reader) Unmatched(ctx context.Context, q trail.DeadlineQuery, otherTopic string) (trail.Misses, error) {
-	f := trail.FollowUp{In: []trail.FlowStep{{Topic: otherTopic, Tag: q.OtherTag}}, KeyPrefix: q.KeyPrefix, Fields: q.Fields, NextFields: q.OtherFields}
+	f := q.FollowUp(otherTopic)
 	if f.ByID() {
 		return s.unmatchedIDs(ctx, q, &f)
 	}

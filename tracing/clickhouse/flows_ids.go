@@ -112,7 +112,8 @@ func (s *Reader) StepShapes(ctx context.Context, from, to int64, topics []string
 		s.markHiddenKeys(&row.Message)
 		visit(&row)
 	}, col.Topic.To(&row.Topic), col.RealTopic.To(&row.RealTopic), col.Timing.To(&row.Timing), col.Tag.To(&row.Tag), col.IDShape.To(&shape),
-		hasKeys.To(&keyed), col.Appended.Min(&row.FirstMicros), col.Appended.Max(&row.AppendedMicros), expr.Count(&row.Count))
+		hasKeys.To(&keyed), col.Appended.Minute().To(new(int64)),
+		col.Appended.Min(&row.FirstMicros), col.Appended.Max(&row.AppendedMicros), expr.Count(&row.Count))
 }
 
 // unfollowedIDs is Unfollowed for a follow-up that involves business IDs.
@@ -252,7 +253,7 @@ func (s *Reader) unmatchedIDs(ctx context.Context, q trail.DeadlineQuery, f *tra
 		switch {
 		case len(values) == 0:
 			out.Unchecked++
-		case isMissed && isSeen(anyValue, m.AppendedMicros, deadline):
+		case isMissed && (m.AppendedMicros <= q.UncertainUntilMicros || isSeen(anyValue, m.AppendedMicros, deadline)):
 			out.Uncertain++
 		case isMissed:
 			c.Total, c.Missed = c.Total+1, c.Missed+1

@@ -10,6 +10,9 @@ var ErrTooLarge = errors.New("the query is too large")
 
 // Deadlines counts the messages for which something did not happen in time.
 type Deadlines interface {
+	// Flows and IDHasher show in which fields the follow-ups of business IDs appear.
+	Flows
+	IDHasher() *IDHasher
 	// Unconsumed counts the messages that the consumer group did not consume in time. A message is consumed when the
 	// group acknowledges it, or one of its retries, without sending that copy back or dead-lettering it. Messages that
 	// an offset reset skipped in time, or that precede the group's starting offset, are left out. Those of lite topics
@@ -34,6 +37,13 @@ type DeadlineQuery struct {
 	OtherTag, KeyPrefix                string   // for Unmatched, as in a FollowUp
 	Fields, OtherFields                []string // for Unmatched, as Fields and NextFields in a FollowUp
 	Examples                           int      // the most examples to return
+	// UncertainUntilMicros makes a message that was stored until then uncertain instead of missed. It applies to business IDs.
+	UncertainUntilMicros int64
+}
+
+// FollowUp returns where Unmatched expects the keys or business IDs.
+func (q *DeadlineQuery) FollowUp(otherTopic string) FollowUp {
+	return FollowUp{In: []FlowStep{{Topic: otherTopic, Tag: q.OtherTag}}, KeyPrefix: q.KeyPrefix, Fields: q.Fields, NextFields: q.OtherFields}
 }
 
 // Misses is the result of a DeadlineQuery. Copies with the same message ID count once.

@@ -95,6 +95,11 @@ func (f *FollowUp) MayExpectMore(m *Message) bool { return len(f.Fields) > 0 && 
 // MayCarryMore reports whether the result of Carried may be incomplete. The message may then be the follow-up of any earlier one.
 func (f *FollowUp) MayCarryMore(m *Message) bool { return mayLack(m, f.NextFields) }
 
+// ExpectsField reports whether an earlier step's message has a value where the follow-up takes it from.
+func (f *FollowUp) ExpectsField(m *Message) bool {
+	return len(m.Keys) > 0 && f.expectsKeys() || slices.ContainsFunc(m.IDs.Fields, func(field string) bool { return hasField(f.Fields, field) })
+}
+
 // CarriesField reports whether a later step's message has a value where the follow-up is expected.
 func (f *FollowUp) CarriesField(m *Message) bool {
 	if len(f.NextFields) == 0 {
@@ -125,7 +130,7 @@ type IDSample struct {
 	Brief bool
 }
 
-// A StepShape stands for the messages of one topic and tag that have the same ID fields.
+// A StepShape stands for the messages of one topic, tag and minute that have the same ID fields.
 type StepShape struct {
 	// Message has their topics, tag, ID fields and state, and the time of the newest. It has a placeholder key if they have keys.
 	Message
