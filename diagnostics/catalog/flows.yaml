@@ -121,6 +121,9 @@ obstacle.reused-keys:
 obstacle.counters:
   en: "No flow can be derived: {topic} has the same keys as another topic, but they may be two unrelated counters. Propagate trace IDs to link them."
   zh: "无法推导流程：{topic} 与另一个主题的 Key 相同，但它们可能只是两个无关的计数器。传递 Trace ID 即可确认。"
+obstacle.unproven:
+  en: "No flow can be derived: {topic} shares business IDs with another topic, but neither their order nor a consumer shows that one follows the other. To compare the two anyway, name the next step (--next)."
+  zh: "无法推导流程：{topic} 与另一个主题有相同的业务 ID，但先后顺序和消费者都无法证明二者前后相接。如仍需比较，请指定下一步（--next）。"
 obstacle.unrelated:
   en: "No flow can be derived: no other topic that you can read has the keys, business IDs or trace IDs of {topic}. If the next step comes much later, choose a longer range."
   zh: "无法推导流程：你可读取的其他主题中都没有 {topic} 的 Key、业务 ID 或 Trace ID。如果下一步发生得很晚，请选择更长的范围。"
@@ -152,6 +155,15 @@ unindexed-later:
   zh: "有 {messages:number} 条后续消息的业务 ID 未建立索引、已脱敏或缺少所跟踪的字段（该字段可能已改名，或已从主题的 ID 字段中移除），{until:time} 之前的 ID 可能已随它们到达。可搜索消息体进行核对。"
 
 # The list of stopped keys.
+group-unproven:
+  en: "No replay is offered, because a step that is not visible may come between {group} and {step}, and a replay would then repeat the work of {group}. If it sends to {step} itself, name it as the consumer group (--group {group})."
+  zh: "未提供重放：{group} 与 {step} 之间可能存在不可见的步骤，此时重放会让 {group} 重复处理。如果确实由它直接发送到 {step}，请将其指定为消费组（--group {group}）。"
+group-unknown:
+  en: "To see the reasons and to replay, name the consumer group that sends to {step} (--group)."
+  zh: "如需查看原因并重放，请指定向 {step} 发送消息的消费组（--group）。"
+group-readers:
+  en: "To see the reasons and to replay, name the consumer group that sends to {step} (--group). {topic} is read by {groups}."
+  zh: "如需查看原因并重放，请指定向 {step} 发送消息的消费组（--group）。消费 {topic} 的消费组：{groups}。"
 values-expired:
   en: "{keys:count|business ID|business IDs} cannot be shown, because the log no longer has the messages."
   zh: "有 {keys:number} 个业务 ID 无法显示，因为日志中已没有对应的消息。"

@@ -55,6 +55,9 @@ func (b *BrokenStep) Finding() Finding {
 	// The range starts earlier, so that the page can show how the step used to work.
 	from := b.CountedMicros - (10 * time.Minute).Microseconds()
 	query := url.Values{"topic": {b.From.String()}, "next": {b.To.String()}, "group": {b.Group}, "from": {strconv.FormatInt(from/1000, 10)}}
+	if len(b.Fields) > 0 { // the group is only inferred, and the page would take it as confirmed for a replay
+		query.Del("group")
+	}
 	if b.Lost > b.Dead {
 		f.note("step-consumed", "")
 	}

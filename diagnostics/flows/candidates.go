@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -145,6 +146,29 @@ func (c *candidate) sharesTraces() bool {
 // have the same keys without being related.
 func (x *index) mayBeChance(c *candidate) bool {
 	return c.looksCounted(x.oneIn, numberIn)
+}
+
+// keepsIrregularPace reports whether the earlier messages come at irregular intervals, and each later one follows far more precisely
+// than those vary. Two unrelated counters stay in step only if both are regular.
+func (c *candidate) keepsIrregularPace(oneIn uint64) bool {
+	var times, gaps, delays []int64
+	for _, p := range oldestOfEachBatch(c.pairs) {
+		times, delays = append(times, p.earlier.AppendedMicros), append(delays, p.delay())
+	}
+	slices.Sort(times)
+	slices.Sort(delays)
+	for i := 1; i < len(times); i++ {
+		gaps = append(gaps, times[i]-times[i-1])
+	}
+	slices.Sort(gaps)
+	// A sample makes any pace look irregular. Only its shortest gaps are between consecutive messages.
+	gaps = gaps[:len(gaps)/int(oneIn)]
+	if len(gaps) < minBaseline {
+		return false
+	}
+	short, long := gaps[len(gaps)/10], gaps[len(gaps)*6/10]
+	jitter := max(delays[len(delays)*3/4]-delays[len(delays)/4], time.Millisecond.Microseconds())
+	return long-short > max(long/4, 4*jitter) && delays[len(delays)/2] < long
 }
 
 // numberIn returns the number at the end of a key.

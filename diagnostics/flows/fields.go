@@ -17,7 +17,7 @@ var (
 	// eventWords name a single message or request.
 	eventWords = strings.Fields("event message msg request req trace correlation causation")
 	// neutralStems say nothing about the kind of case.
-	neutralStems = []string{"", "biz", "business", "ref", "source", "target", "object", "entity", "aggregate", "data", "payload", "outtrade"}
+	neutralStems = []string{"", "biz", "business", "ref", "reference", "source", "target", "object", "entity", "aggregate", "data", "payload", "outtrade"}
 )
 
 // stemOf returns what a field identifies, such as "order" for orderSn, order_no, orderIds[] and order.id. It is empty for keys and

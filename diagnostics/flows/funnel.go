@@ -17,6 +17,7 @@ const (
 	ConstantKey = "constant-key" // they have only a few different keys
 	ReusedKeys  = "reused-keys"  // the keys come back, and no other topic follows them closely
 	Counters    = "counters"     // the keys are equal to another topic's, but may be two counters
+	Unproven    = "unproven"     // another topic has its business IDs, but nothing shows that one follows the other
 	Unrelated   = "unrelated"    // no other topic has its keys, business IDs or trace IDs
 )
 
@@ -283,6 +284,8 @@ func (s *Survey) Obstacle(topic string) string {
 		return ConstantKey
 	case float64(messages) >= reusedFrom*float64(distinct):
 		return ReusedKeys
+	case slices.ContainsFunc(s.identities, func(id *identity) bool { return id.has(func(p *profile) bool { return p.topic == topic }) }):
+		return Unproven
 	}
 	return Unrelated
 }

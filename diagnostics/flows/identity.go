@@ -128,7 +128,7 @@ func (c *census) addIDs(m *trail.Message) {
 		own[i] = c.profile(column{topic: m.Topic, field: field})
 	}
 	for i, p := range own {
-		if !c.add(m, p, m.IDs.Hashes[i]) {
+		if repeatsASingleField(&m.IDs, i) || !c.add(m, p, m.IDs.Hashes[i]) {
 			continue
 		}
 		p.withKeys += order(len(m.Keys) > 0)
@@ -139,6 +139,20 @@ func (c *census) addIDs(m *trail.Message) {
 			}
 		}
 	}
+}
+
+// repeatsASingleField reports whether an ID is in a list, such as the parts of a delimited body, and also in a field of its own. That
+// field is the better one to follow, because the list may hold values of other kinds.
+func repeatsASingleField(ids *trail.IDSet, i int) bool {
+	if !businessid.InList(ids.Fields[i]) {
+		return false
+	}
+	for j, field := range ids.Fields {
+		if ids.Hashes[j] == ids.Hashes[i] && !businessid.InList(field) {
+			return true
+		}
+	}
+	return false
 }
 
 // addKeys records the keys of a message.
@@ -336,6 +350,35 @@ func (c *census) withoutParties(all []overlap) []overlap {
 	return slices.DeleteFunc(all, func(o overlap) bool { return yields[o.a] || yields[o.b] })
 }
 
+// isRenamed reports whether two identities are one whose fields have been renamed in every step: they have the same topics, similar
+// names in each, and no message in common.
+func (id *identity) isRenamed(other *identity) bool {
+	fits := func(a, b *identity) bool {
+		return !a.has(func(p *profile) bool {
+			isAlike := func(q *profile) bool { return q.topic == p.topic && namedAlike(p.stem, q.stem) }
+			return !b.has(isAlike) || b.has(p.conflictsWith)
+		})
+	}
+	return fits(id, other) && fits(other, id)
+}
+
+// joinRenamed merges the identities that differ only by a rename, and sorts the columns of each.
+func joinRenamed(all []*identity) (joined []*identity) {
+	for _, id := range all {
+		slices.SortFunc(id.columns, compareColumns)
+	}
+	slices.SortFunc(all, func(a, b *identity) int { return compareColumns(a.columns[0], b.columns[0]) })
+	for _, id := range all {
+		i := slices.IndexFunc(joined, id.isRenamed)
+		if i < 0 {
+			joined = append(joined, id)
+			continue
+		}
+		joined[i].columns = slices.SortedFunc(slices.Values(append(joined[i].columns, id.columns...)), compareColumns)
+	}
+	return joined
+}
+
 // identities returns the identities that keys alone cannot follow, the best first.
 func (c *census) identities() []*identity {
 	overlaps := c.overlaps()
@@ -364,14 +407,13 @@ func (c *census) identities() []*identity {
 			distinct[id] = true
 		}
 	}
-	all := slices.Collect(maps.Keys(distinct))
+	all := joinRenamed(slices.Collect(maps.Keys(distinct)))
 	var useful []*identity
 	for _, id := range all {
 		keysSuffice := slices.ContainsFunc(all, func(keys *identity) bool { return keys.onlyKeys() && !keys.isSmall() && keys.covers(id) })
 		if id.onlyKeys() || keysSuffice {
 			continue
 		}
-		slices.SortFunc(id.columns, compareColumns)
 		id.needsEvidence = !id.isOrder() && id.has(func(p *profile) bool {
 			return p.isParty || p.isReused() || slices.ContainsFunc(slices.Collect(maps.Keys(p.beside)), func(other *profile) bool { return other.isOrder && other.isShared })
 		})

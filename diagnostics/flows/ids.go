@@ -281,6 +281,8 @@ func (s *Survey) identityMayBeChance(x *index, c *candidate) bool {
 		}
 	}
 	switch {
+	case c.keepsIrregularPace(x.oneIn):
+		return false
 	case id.isSmall() && doubt != namesAgree:
 		return !c.sharesTraces()
 	case !id.isSmall() && (doubt != namesDiffer || c.strength != noHolder):

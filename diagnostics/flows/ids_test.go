@@ -167,6 +167,16 @@ func TestIdentities(t *testing.T) {
 			w.send("a", at, "bizId="+id)
 			w.send("b", at+8*second, "bizId="+id)
 		}, "a[bizId]>b[bizId]"},
+		{"a field that is renamed in every step", func(w *world, _ int, at, later int64, id string) {
+			field := []string{"orderSn=", "orderNo="}[order(at > 400*second)]
+			w.send("a", at, field+id, "g")
+			w.send("b", later, field+id)
+		}, "a[orderNo orderSn]>b[orderNo orderSn]"},
+		{"a delimited body beside a property", func(w *world, _ int, at, later int64, id string) {
+			w.send("a", at, "mailNo="+id, "g")
+			w.send("b", later, "(body)[]="+id+" (body)[]="+w.uuid()+" property:waybillNo="+id, "h")
+			w.send("c", later+w.about(20*ms), "billCode="+id)
+		}, "a[mailNo]>b[property:waybillNo] b[property:waybillNo]>c[billCode]"},
 		{"keys that suffice", func(w *world, _ int, at, later int64, id string) {
 			trade := " tradeNo=" + w.uuid()
 			w.send("a", at, id+trade, "g")
@@ -193,6 +203,46 @@ func TestIdentities(t *testing.T) {
 				t.Errorf("%s, %d cases: got %q, want %q", c.name, cases, text, c.want)
 			}
 		}
+	}
+}
+
+// No consumer is known, and the values are in order, as those of two counters would be.
+func TestAnIrregularPaceShowsThatEqualValuesAreNoChance(t *testing.T) {
+	for _, c := range []struct {
+		from, to string
+		first    int
+	}{{"mailNo", "property:waybillNo", 7_351_000_000_000}, {"id", "merchantOrderId", 10_230}} {
+		for _, cases := range []int{300, 6000} {
+			for pace, want := range map[string]int{"irregular": 1, "regular": 0, "unrelated": 0} {
+				w, gap := newWorld(), 400*second/int64(cases)
+				at, otherAt := int64(0), 30*second+int64(0)
+				for i := range cases {
+					at, otherAt = at+gap, otherAt+w.about(gap)
+					if pace != "regular" {
+						at += w.about(gap) - gap
+					}
+					if pace != "unrelated" {
+						otherAt = at + w.about(3*ms)
+					}
+					w.send("a", at, fmt.Sprint(c.from, "=", c.first+i))
+					w.send("b", otherAt, fmt.Sprint(c.to, "=", c.first+i))
+				}
+				if s := w.survey(t); len(s.Links) != want {
+					t.Errorf("%s, %d cases, %s: got %d links: %s", c.from, cases, pace, len(s.Links), s.Obstacle("a"))
+				}
+			}
+		}
+	}
+}
+
+func TestEarlierMessagesThatLoseTheFieldAreCounted(t *testing.T) {
+	w := newWorld()
+	w.each(500, func(i int, at int64, id string) {
+		w.send("a", at, []string{"orderSn=" + id, "shopId=1"}[order(i >= 400)], "g")
+		w.send("b", at+w.about(20*ms), "orderSn="+id)
+	})
+	if r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]; r.Keys != 400 || r.Unindexed.Earlier != 100 {
+		t.Errorf("got %+v", r)
 	}
 }
 

@@ -74,6 +74,8 @@ type Survey struct {
 	obstacle    map[string]string // by topic, why its keys may not lead anywhere
 	indexes     map[indexKey]*index
 
+	excludesTopics bool // Query.Includes has rejected a topic with messages
+
 	hasher      *trail.IDHasher // nil if business IDs are not indexed
 	identities  []*identity
 	distinctIDs map[string]*profile // by topic, the field that has the most different values
@@ -134,7 +136,9 @@ func (s *Survey) countStored(ctx context.Context, end int64) (err error) {
 			s.stored[c.Topic] += c.Count
 		}
 	}
+	all := len(s.stored)
 	maps.DeleteFunc(s.stored, func(topic string, _ uint64) bool { return s.q.Includes != nil && !s.q.Includes(topic) })
+	s.excludesTopics = len(s.stored) < all
 	return err
 }
 

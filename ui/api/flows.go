@@ -14,7 +14,7 @@ type Flows struct {
 	FromMicros int64          `json:"fromMicros"` // start of the range, in Unix microseconds
 	ToMicros   int64          `json:"toMicros"`   // end of the range, in Unix microseconds
 	Funnels    []flows.Funnel `json:"funnels"`    // the flows, the largest first
-	// if there is no funnel, why: no-messages, too-few, no-keys, constant-key, reused-keys, counters, unrelated or none
+	// if there is no funnel, why: no-messages, too-few, no-keys, constant-key, reused-keys, counters, unproven, unrelated or none
 	Obstacle string         `json:"obstacle"`
 	Notes    []FlowNote     `json:"notes"`    // that reason, and how the result is limited
 	Periods  []flows.Period `json:"periods"`  // the times that were read, without the gaps in the trail
@@ -47,11 +47,11 @@ type StoppedKeys struct {
 	Reasons    []flows.Reason `json:"reasons"`    // the exact number of keys for each reason, the most frequent first
 	Keys       []flows.Stop   `json:"keys"`       // the oldest keys with the requested reason
 	Matching   int            `json:"matching"`   // number of keys with that reason, including those that are not listed
-	// which business IDs cannot be shown, and which messages could not be followed
+	// which business IDs cannot be shown, which messages could not be followed, and why the consumer group must be named
 	Notes []FlowNote `json:"notes"`
 	// the attributes that distinguish the stopped keys' messages from the others, the most significant first
 	Differences []FlowDifference `json:"differences"`
-	// the selection with which to replay the consumed messages to the row's group; null if there are none
+	// the selection with which to replay the consumed messages to the row's group; null if there are none, or the group must be named first
 	Replay *replay.Selection `json:"replay"`
 	// the alert rule that expects every key to reach the step; null if no rule can express that
 	Rule *policy.Rule `json:"rule"`

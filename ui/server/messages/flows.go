@@ -229,6 +229,11 @@ func StoppedKeys(c *call.Call, in *stoppedPage) (*api.StoppedKeys, error) {
 		return nil, err
 	}
 	out.Replay = replayOf(r, found.All)
+	if in.Group == "" {
+		if note, isNeeded := groupNote(c, &found); isNeeded {
+			out.Replay, out.Notes = nil, append(out.Notes, note)
+		}
+	}
 	out.Rule, out.ExistingRule = ruleOf(c, r)
 	if out.Differences, err = differences(c, &found); err != nil {
 		return nil, flowFailed(found.Ctx, err)

@@ -67,6 +67,25 @@ func TestAFlowByBusinessID(t *testing.T) {
 		t.Errorf("the rule %s is not among %+v", rule, saved.Rules)
 	}
 
+	unnamed := call[api.StoppedKeys](f, "admin", "/flows/stopped?topic=alpha-paid&next=omega-booked")
+	if unnamed.Replay != nil || !slices.ContainsFunc(unnamed.Notes, func(n api.FlowNote) bool { return strings.HasPrefix(n.Code, "group-") }) {
+		t.Errorf("without a group, got %+v", unnamed)
+	}
+
+	// The last ten are booked after all, in a field that is not indexed.
+	for _, number := range want {
+		send("omega-booked", "voucher", number)
+	}
+	testenv.Eventually(t, "the orders to be unknown", func() bool {
+		list := call[api.StoppedKeys](f, "admin", "/flows/stopped"+link)
+		return list.Replay == nil && list.Row.Unindexed.Later == 10
+	})
+	for _, line := range []string{preview, strings.Replace(preview, `"order_no"`, `""`, 1)} {
+		if status, text := f.request("admin", line); status/100 != 4 || !strings.Contains(text, "message grep") {
+			t.Errorf("%s: %d %s", line, status, text)
+		}
+	}
+
 	hides := func(user string) {
 		for _, line := range []string{"/flows", "/flows?topic=alpha-paid"} {
 			if status, text := f.request(user, line); status != http.StatusOK || strings.Contains(text, "order_no") {

@@ -32,6 +32,7 @@ export function Stopped({ link, close }: { link: StoppedQuery; close: () => void
   // Escape closes an open dialog or menu first.
   useKeys({ Escape: () => !document.querySelector('[data-test="dialog"], [role="menu"]') && close() })
   const s = query.data
+  const unproven = s?.notes.find((n) => n.code === 'group-unproven')?.values.group
   const name = w.between(link.topic, link.next)
   return (
     <section className="stopped fill" data-test="stopped" aria-label={name} aria-busy={query.isFetching}>
@@ -58,7 +59,9 @@ export function Stopped({ link, close }: { link: StoppedQuery; close: () => void
           {t.close} <kbd>Esc</kbd>
         </button>
       </header>
-      {(link.group || (s && !s.row.group)) && <GroupChoice value={link.group} candidates={s?.row.candidates} />}
+      {(link.group || unproven || (s && !s.row.group)) && (
+        <GroupChoice value={link.group} candidates={unproven ? [unproven] : s?.row.candidates} />
+      )}
       <JobBar job={job} />
       <Loaded query={query} rows={4}>
         {(s) => <Result stopped={s} reason={link.reason} />}
