@@ -54,7 +54,7 @@ func (t *idTrail) StepShapes(_ context.Context, from, to int64, topics []string,
 }
 
 func (t *idTrail) Unmatched(_ context.Context, q trail.DeadlineQuery, other string) (trail.Misses, error) {
-	f, out := q.FollowUp(other), trail.Misses{Minutes: make([]trail.MissCount, 1)}
+	f, out := q.FollowUp(other), trail.Misses{Minutes: make([]trail.MissCount, 1), Coverage: trail.Coverage{FromMicros: q.FromMicros, ToMicros: q.ToMicros}}
 	var carried []int64
 	t.each(0, q.ToMicros, func(topic string) bool { return topic == other }, func(m *trail.Message) { carried = f.Carried(carried, m, t.hasher) })
 	t.each(q.FromMicros-q.WithinMicros, q.ToMicros-q.WithinMicros, func(topic string) bool { return topic == q.Topic }, func(m *trail.Message) {
