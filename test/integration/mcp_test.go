@@ -96,7 +96,7 @@ func TestMCP(t *testing.T) {
 		"stopped_keys":       {`{"topic":"orders","next":"invoices"}`, `"reached":1`},
 		"reconcile":          {`{"topic":"orders","group":"billing"}`, `"stored":151`},
 		"reconcile_messages": {`{"topic":"orders","group":"billing","limit":1}`, `"keys":["order-1"]`},
-		"reconcile_keys":     {`{"topic":"orders","group":"billing","keys":["order-1","order-2"]}`, `"fate":"not-sent"`},
+		"reconcile_keys":     {`{"topic":"orders","group":"billing","keys":["order-1","order-2"]}`, `"fate":"unknown"`}, // a keyless message may be order-2
 	}
 	for tool, err := range s.Tools(t.Context(), nil) {
 		if err != nil || calls[tool.Name].want == "" && tool.Name != "application" || !tool.Annotations.ReadOnlyHint {
