@@ -102,15 +102,20 @@ type topicState struct {
 }
 
 func (u *unindexed) add(topic, head string, from, to int64) {
-	_, isCopy := message.OwnerOf(topic) // a retry or a dead letter has the body of an earlier message
-	if from >= to || isCopy || message.IsTraceTopic(topic) || message.IsHoldingTopic(topic) {
+	key := topicState{topic, stateOf(head, u.hasher)}
+	_, isCopy := message.OwnerOf(topic)
+	switch {
+	case from >= to, message.IsTraceTopic(topic), message.IsHoldingTopic(topic):
+		return
+	case isCopy && key.state == businessid.Unscanned: // a retry or a dead letter may be of any topic
+		key.topic = ""
+	case isCopy: // it has the state of its original
 		return
 	}
-	key := topicState{topic, stateOf(head, u.hasher)}
 	if r := u.ranges[key]; r != nil {
 		r.FromMicros, r.ToMicros = min(r.FromMicros, from), max(r.ToMicros, to)
 	} else {
-		u.ranges[key] = &trail.UnindexedRange{Topic: topic, Reason: key.state, FromMicros: from, ToMicros: to}
+		u.ranges[key] = &trail.UnindexedRange{Topic: key.topic, Reason: key.state, FromMicros: from, ToMicros: to}
 	}
 }
 

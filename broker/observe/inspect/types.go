@@ -149,6 +149,9 @@ type Topic struct {
 // FIFO reports whether the topic's message type is FIFO.
 func (t *Topic) FIFO() bool { return t.Attributes["message.type"] == "FIFO" }
 
+// NamesIDFields reports whether the topic has its own rule for business IDs.
+func (t *Topic) NamesIDFields() bool { return t.Attributes["contrail.id.fields"] != "" }
+
 // LiteTopic is a lightweight queue within a topic of type LITE.
 type LiteTopic struct {
 	Name        string `json:"name"`         // name of the lite topic

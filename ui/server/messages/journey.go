@@ -161,8 +161,7 @@ func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJo
 		out.Answer = trail.Found
 	}
 	var copies []trail.Message
-	// A copy may lack a business ID that the others have, for example because an older node has recorded it.
-	if byKey && current && len(out.Fields) == 0 && hasAllCopies(c, ctx, &m, from) {
+	if byKey && current && hasAllCopies(c, ctx, &m, from) && (len(out.Fields) == 0 || copiesShareIDs(c, ctx, m.Messages, known, q.ToMicros)) {
 		copies = m.Messages
 	}
 	out.Lifecycles, out.FieldNotes = addVerdicts(c, ctx, j.Stops, copies), journey.DescribeFields(call.Clip(q.Key), out.Fields)
