@@ -80,6 +80,9 @@ func newIDFixture(t *testing.T) *idFixture {
 	f.client.do(wire.SendMessageBack, "", "group", "billing", "delayLevel", "-1", "maxReconsumeTimes", "16", "offset", strconv.FormatInt(first.Position(), 10))
 	f.client.do(wire.UpdateConsumerOffset, "", append(queue, "commitOffset", strconv.Itoa(len(orders)+1))...)
 	call[api.KeyOutcome](f.teamFixture, "admin", "/keys/2001/wait?group=billing")
+	testenv.Eventually(t, "the last message is in the trail", func() bool {
+		return len(call[trail.Matches](f.teamFixture, "admin", "/messages?id=view-519").Messages) > 0
+	})
 	return f
 }
 
