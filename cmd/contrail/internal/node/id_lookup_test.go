@@ -255,7 +255,7 @@ func (f *idFixture) checkOmittedIDs() {
 	f.want(ok, f.replay("/preview", `"by":"stored","key":"SO-SAME-1","keyField":"orderSn"`), `"ids":["same"]`)
 	f.want(ok, f.replay("/preview", `"by":"stored","key":"SO-SAME-1","keyField":"userId"`), `"selected":0`)
 	f.want(http.StatusConflict, "/keys/SO-SAME-1/wait?group=billing&field=orderSn", "another outcome", "message same in orders") // it was skipped
-	f.wantStops("/keys/2001?field=userId", "order-6 userId") // not the message that only has this key
+	f.wantStops("/keys/2001?field=userId", "order-6 userId")                                                                     // not the message that only has this key
 
 	f.want(http.StatusBadRequest, f.replay("/preview", `"by":"stored","key":"U-100234"`), "userId")
 	f.want(ok, f.replay("/preview", `"by":"stored","key":"U-100234","keyField":"userId"`), `"ids":["same"]`)
