@@ -16,7 +16,7 @@ const (
 	queryRows           = 100_000
 	// maxSQL allows for long lists, such as the permitted names that a restricted query repeats for each table.
 	maxSQL = 16 << 20
-	// loggedQueryBytes is less than the start of any query before its first value.
+	// loggedQueryBytes is how much of a query the server logs. It is meant to end within the list of columns, before any value.
 	loggedQueryBytes = 24
 )
 

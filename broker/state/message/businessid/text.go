@@ -113,7 +113,7 @@ func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bo
 }
 
 // skipMembers returns the index after any members at i that the default rule ignores, if they have the most common form:
-// "name":"text" or "name":123 without spaces or escapes. It is only a shortcut, but saves half of the time.
+// "name":"text" or "name":123 without spaces or escapes. It is only a shortcut, and does not change the result.
 func skipMembers(text []byte, i int) int {
 	for i < len(text) && text[i] == '"' {
 		colon := plainStringEnd(text, i)
