@@ -30,7 +30,7 @@ var codeSections = []struct {
 	{"Why no flow can be derived", []string{"diagnostics/flows.NoMessages"}},
 	{"Effects in a review", []string{"diagnostics/review.SameID"}},
 	{"States of a replay", []string{"diagnostics/replay.Trying"}},
-	{"Outcomes of a replay", []string{"broker/observe/inspect.ReplayReady"}},
+	{"Outcomes of a replay", []string{"broker/observe/inspect.ReplayReady", "diagnostics/replay.Arrived"}},
 	{"Gaps in a search inside bodies", []string{"ui/api.GapUnfinished"}},
 	{"Gaps in the audit log", []string{"broker/state/audit.GapEvicted"}},
 }

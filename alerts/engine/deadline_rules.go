@@ -31,7 +31,7 @@ func CheckDeadline(ctx context.Context, t trail.Deadlines, r *policy.Compiled, f
 func (t *trailCounter) countMisses(ctx context.Context, r *policy.Compiled, c *trailCount) error {
 	to := c.at.Add(-trail.UsualLag)
 	result, err := CheckDeadline(ctx, t.trail, r, to.Add(-r.Span), to, MaxExamples)
-	if errors.Is(err, trail.ErrTooLarge) {
+	if errors.Is(err, trail.ErrTooLarge) || errors.Is(err, trail.ErrTimedOut) {
 		c.noData = NoDataTooSlow
 		return nil
 	}

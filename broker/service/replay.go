@@ -175,13 +175,17 @@ func (s *Replays) subscribed(all []inspect.Subscription, topic string, v message
 }
 
 // resendLetter replays a dead letter by resending it, so that the list of dead letters shows it as resent. A resent copy
-// does not name the replay, so a repeated batch reports it as ReplayAlready.
+// does not name the replay, so a repeated batch recognizes its own copies by their user and time.
 func (s *Replays) resendLetter(b *inspect.ReplayBatch, r *replayed, v message.View) *core.Error {
+	if copied := s.letters.resent(b.Group, v); copied != nil {
+		*r.outcome = inspect.ReplayAlready
+		if b.StartedAt > 0 && copied.StoreTime() >= b.StartedAt && text(copied.Properties(), message.PropResentBy) == b.By {
+			*r.outcome = inspect.ReplayDone
+		}
+		return nil
+	}
 	if b.DryRun {
 		*r.outcome = inspect.ReplayReady
-		if s.letters.resent(b.Group, v) != nil {
-			*r.outcome = inspect.ReplayAlready
-		}
 		return nil
 	}
 	done := make(chan *core.Error, 1)

@@ -89,8 +89,8 @@ func (f *flowFlags) printFlows(w io.Writer, all *api.Flows) {
 	for i := range all.Funnels {
 		funnel := &all.Funnels[i]
 		fmt.Fprintln(w, oneLine(funnel.Text))
-		if r := &funnel.Rows[funnel.Headline]; r.Missing > 0 && !r.Reused {
-			command := commandLine("flow", r.From.String(), "--next", r.Step.String(), "--from", f.from, "--to", f.to)
+		if r := &funnel.Rows[funnel.Headline]; !r.Reused && (r.MainReason() != "" || r.Missing > 0 && !r.Steady) {
+			command := commandLine("flow", r.From.String(), "--next", r.Step.String(), "--reason", r.MainReason(), "--from", f.from, "--to", f.to)
 			fmt.Fprintln(w, f.text("cli.list", "command", command))
 		}
 		fmt.Fprintln(w, "\n"+f.text("cli.columns"))
@@ -113,6 +113,9 @@ func (f *flowFlags) printNotes(w io.Writer, notes []api.FlowNote) {
 	}
 }
 
+// maxCandidatesShown keeps the table narrow. The list of stopped keys names them all.
+const maxCandidatesShown = 3
+
 func (f *flowFlags) printRow(w io.Writer, rows []flows.Row, n int) {
 	r, about := &rows[n], ""
 	if !r.Exact {
@@ -121,6 +124,8 @@ func (f *flowFlags) printRow(w io.Writer, rows []flows.Row, n int) {
 	by, reached := r.Producer, about+strconv.FormatUint(uint64(r.Reached)*r.OneIn, 10)
 	if r.Group != "" {
 		by = f.text("cli.by", "group", r.Group, "evidence", "cli.by-"+r.GroupEvidence)
+	} else if n := len(r.Candidates); 0 < n && n <= maxCandidatesShown {
+		by = f.text("cli.candidates", "groups", strings.Join(r.Candidates, ", "))
 	} else if by != "" {
 		by = f.text("cli.producer", "producer", by)
 	}
@@ -206,7 +211,11 @@ func (f *flowFlags) printStopped(w io.Writer, s *api.StoppedKeys) {
 		if sel.ByTrace {
 			args = append(args, "--by-trace")
 		}
-		fmt.Fprintln(w, f.text("cli.replay", "command", commandLine(append(args, "--from", at(sel.FromMicros), "--to", at(sel.ToMicros))...)))
+		advice := "cli.replay"
+		if s.ReplayNeedsCheck {
+			advice = "cli.replay-doubtful"
+		}
+		fmt.Fprintln(w, f.text(advice, "command", commandLine(append(args, "--from", at(sel.FromMicros), "--to", at(sel.ToMicros))...)))
 	}
 	if r := s.Rule; r != nil && s.ExistingRule == "" && s.Row.Worsened {
 		fmt.Fprintln(w, f.text("cli.rule", "command", commandLine("alerts", "rule", "set", r.Name, "--event", r.Event, "--topic", r.Topic,

@@ -192,6 +192,8 @@ var replayWarnings = map[string]string{
 	replay.WarnUnindexedStep:  "Some messages may be left out, because not all business IDs of these steps are indexed. Check them with contrail message grep.",
 	replay.WarnIncomplete:     "The trail has gaps in this time range, so the selection may miss messages.",
 	replay.WarnStillStopping:  "Keys were still stopping a moment ago. Make sure that the faulty consumer is gone, or it may lose the replayed messages too.",
+	replay.WarnMayBeHeld:      "Some keys may still be waiting inside the application, such as in a thread pool or an outbox. Rule that out, or they may be handled twice.",
+	replay.WarnUsualShare:     "This step has never passed on nearly all keys, so some have probably stopped on purpose. The replay handles those again too.",
 	replay.WarnUnindexed:      "The business IDs of some messages in this time range are not indexed, so the selection may miss them.",
 	replay.WarnStillOnline:    "A selected consumer is still online, and may receive the replayed messages. Stop it first.",
 	replay.WarnOffline:        "No consumer is online. The messages will wait in the group's retry topic.",
@@ -202,10 +204,11 @@ var replayWarnings = map[string]string{
 // skippedText describes the messages that a replay does not deliver.
 func skippedText(c *api.ReplayCounts) string {
 	var parts []string
-	for i, n := range []int64{c.Missing, c.Already, c.Filtered, c.Pending, c.Rejected} {
+	for i, n := range []int64{c.Missing, c.Already, c.Filtered, c.Pending, c.Rejected, c.Arrived, c.Underway} {
 		if n > 0 {
 			parts = append(parts, fmt.Sprint(n, " ", []string{"no longer stored", "already replayed",
-				"excluded by the subscription", "not consumed yet", "with properties that are too large"}[i]))
+				"excluded by the subscription", "not consumed yet", "with properties that are too large",
+				"whose keys have arrived in the meantime", "whose keys are late or still underway"}[i]))
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -220,6 +223,9 @@ func printReplayPreview(w io.Writer, group string, p *api.ReplayPreview) {
 	}
 	if skipped := skippedText(&p.Counts); skipped != "" {
 		fmt.Fprintf(w, "Skipped: %s.\n", skipped)
+	}
+	if p.Counts.Underway > 0 && p.Counts.Replayed > 0 {
+		fmt.Fprintln(w, "The replay waits for the keys that are underway, and delivers only those that then do not arrive.")
 	}
 	if sel.KeyField != "" && sel.Key == "" {
 		fmt.Fprintf(w, "Selected by the business ID in %s.\n", oneLine(sel.KeyField))
@@ -261,6 +267,8 @@ func printReplays(w io.Writer, all ...api.Replay) {
 			notes = append(notes, "stopped by "+r.Detail)
 		case r.Cause == replay.CauseTrialFailed:
 			notes = append(notes, "the group failed to consume the first message, "+r.TrialID)
+		case r.Cause == replay.CauseUnderway:
+			notes = append(notes, "waiting for keys that may still arrive")
 		case r.Cause != "":
 			notes = append(notes, r.Cause+": "+r.Detail)
 		case r.State == replay.Trying && r.TrialID != "":
@@ -270,7 +278,7 @@ func printReplays(w io.Writer, all ...api.Replay) {
 			notes = append(notes, "skipped "+skipped)
 		}
 		if r.Incomplete {
-			notes = append(notes, "the trail has gaps, so the selection may miss messages")
+			notes = append(notes, "the trail has gaps, so the selection and the counts may miss messages")
 		}
 		writeRow(w, r.ID, r.Group, r.State, fmt.Sprint(r.Counts.Replayed), fmt.Sprint(r.Selected), formatTime(r.StartedAt), r.By,
 			cmp.Or(strings.Join(notes, "; "), "-"))

@@ -734,8 +734,8 @@ no-data.trail-off: {en: "The trail is off.", zh: "轨迹未开启。"}
 no-data.trail-down: {en: "The trail cannot be queried.", zh: "无法查询轨迹。"}
 no-data.trail-gap: {en: "The trail is behind, or has a gap in the rule's window.", zh: "轨迹有延迟，或在规则的时间窗口内有缺失。"}
 no-data.preview-too-large:
-  en: "They have too many messages to check in a preview."
-  zh: "这些时段的消息过多，无法在预览中检查。"
+  en: "The query for them timed out, or needed too much memory."
+  zh: "这些时段的查询已超时，或所需内存过多。"
 no-data.too-slow:
   en: "The query needs more than 5 s or too much memory, and is retried every 5 min. Use a shorter window."
   zh: "查询超过 5 秒或占用内存过多，每 5 分钟重试一次。请缩短时间窗口。"

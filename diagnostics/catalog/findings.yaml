@@ -747,11 +747,11 @@ reported-call:
 
 # A step of a flow that many keys no longer reach.
 step-stopped:
-  en: "{lost:number} of {keys:count|key|keys} in {from} never reached {next} since {counted:time}."
-  zh: "自 {counted:time} 起，{from} 的 {keys:number} 个 Key 中有 {lost:number} 个始终未到达 {next}。"
+  en: "{lost:number} of {keys:count|key|keys} in {from} since {counted:time} {lost:plural|has|have} not reached {next}."
+  zh: "自 {counted:time} 起，{from} 的 {keys:number} 个 Key 中有 {lost:number} 个尚未到达 {next}。"
 step-stopped-sampled:
-  en: "In a sample, {share:percent} of the keys in {from} never reached {next} since {counted:time}."
-  zh: "抽样显示，自 {counted:time} 起，{from} 中 {share:percent} 的 Key 始终未到达 {next}。"
+  en: "In a sample, {share:percent} of the keys in {from} since {counted:time} have not reached {next}."
+  zh: "抽样显示，自 {counted:time} 起，{from} 中 {share:percent} 的 Key 尚未到达 {next}。"
 step-by-id:
   en: "The keys are business IDs, followed from {idField} to {nextIdField}."
   zh: "这里的 Key 是业务 ID，从 {idField} 跟踪到 {nextIdField}。"
@@ -768,11 +768,50 @@ step-consumed:
   en: "{group} acknowledged the messages of {consumed:number} of them, and nothing followed."
   zh: "{group} 确认了其中 {consumed:number} 个的消息，但没有后续消息。"
 step-dead:
-  en: "{group} dead-lettered the messages of {dead:number} of them."
-  zh: "其中 {dead:number} 个的消息在 {group} 中成为死信。"
+  en: "{deadIn} dead-lettered the messages of {dead:number} of them."
+  zh: "其中 {dead:number} 个的消息在 {deadIn} 中成为死信。"
 step-before:
   en: "Before, {before:percent} of the keys arrived. The last one stopped at {last:time}."
   zh: "此前有 {before:percent} 的 Key 继续流转。最近一次中断发生在 {last:time}。"
+step-candidates:
+  en: "The sender is probably one of these consumer groups: {candidates}."
+  zh: "发送方可能是以下消费组之一：{candidates}。"
+step-no-sender:
+  en: "No consumer group is known to send to {next}."
+  zh: "无法确定由哪个消费组向 {next} 发送消息。"
+step-sender:
+  en: "The sender is probably {group}."
+  zh: "发送方可能是 {group}。"
+step-blocked:
+  en: "{blocked:number} of them {blocked:plural|has|have} not reached {awaits} either, which keys pass first."
+  zh: "其中 {blocked:number} 个也未到达 {awaits}，而 Key 通常先经过该步骤。"
+step-held:
+  en: "They may not be lost: an application that is stuck, such as in a thread pool or an outbox, looks the same."
+  zh: "它们不一定已丢失：应用内部（如线程池或发件箱）卡住时，现象完全相同。"
+step-check-held:
+  en: "Check whether the application still holds these keys. Do not replay them while it may, because they would be handled twice."
+  zh: "请检查应用是否仍持有这些 Key。在排除之前请勿重放，否则它们会被处理两次。"
+step-check-awaited:
+  en: "Find out why these keys have not reached {awaits}. Do not replay {from}."
+  zh: "请查明这些 Key 为何未到达 {awaits}。请勿重放 {from}。"
+step-resend:
+  en: "Fix the error in the consumer, and then resend the dead letters. The flow lists their keys."
+  zh: "请先修复消费者中的错误，再重发死信。流程页面列出了它们的 Key。"
+step-find-sender:
+  en: "Open the flow to list these keys. To replay them, you need to know which consumer group sends to {next}."
+  zh: "打开流程以列出这些 Key。如需重放，须先确认向 {next} 发送消息的消费组。"
+step-repeated:
+  en: "{lost:number} of {keys:count|key|keys} in {from} since {counted:time} {lost:plural|has|have} reached {next} more than once."
+  zh: "自 {counted:time} 起，{from} 的 {keys:number} 个 Key 中有 {lost:number} 个多次到达 {next}。"
+step-repeated-sampled:
+  en: "In a sample, {share:percent} of the keys in {from} since {counted:time} have reached {next} more than once."
+  zh: "抽样显示，自 {counted:time} 起，{from} 中 {share:percent} 的 Key 多次到达 {next}。"
+step-once-before:
+  en: "Before, {before:percent} of the keys arrived only once. The last repeated key is from {last:time}."
+  zh: "此前有 {before:percent} 的 Key 只到达一次。最近一个重复的 Key 出现在 {last:time}。"
+step-list-repeated:
+  en: "Open the flow to list these keys, and check whether the consumers of {next} have handled them twice."
+  zh: "打开流程以列出这些 Key，并检查 {next} 的消费者是否重复处理了它们。"
 step-repair:
   en: "Open the flow to list these keys. Once the consumer is fixed, replay their messages from there."
   zh: "打开流程以列出这些 Key。修复消费者后，可在该页面重放它们的消息。"

@@ -1,7 +1,7 @@
 # Flows. These are the headlines of a funnel.
 complete:
-  en: "Every key from {start} has reached its next step, or is still within the usual time."
-  zh: "来自 {start} 的每个 Key 都已继续流转，或仍在通常的时间之内。"
+  en: "Every key from {start} has reached its next step, or is still underway."
+  zh: "来自 {start} 的每个 Key 都已继续流转，或仍在途中。"
 complete-partly:
   en: "No key from {start} is known to have stopped, but some could not be followed."
   zh: "未发现来自 {start} 的 Key 中断，但有部分 Key 无法跟踪。"
@@ -20,8 +20,26 @@ worsened:
 worsened-sampled:
   en: "In a sample, {share:percent} of the keys in {from} have not reached {step}, although at other times nearly all did."
   zh: "抽样显示，{from} 中 {share:percent} 的 Key 尚未到达 {step}，而其他时间几乎全部到达。"
+usual:
+  en: "{arrived:percent} of the keys in {from} reach {step}. That share has been steady in this time range, so it is probably intended."
+  zh: "{from} 中 {arrived:percent} 的 Key 会到达 {step}。该比例在此时间范围内保持稳定，很可能是预期行为。"
+late:
+  en: "Keys from {from} are reaching {step} late, after {delay:duration}. The newer ones are probably queued behind them, so do not replay those."
+  zh: "来自 {from} 的 Key 延迟 {delay:duration} 才到达 {step}。较新的 Key 很可能仍在排队，请勿重放。"
+twice:
+  en: "Keys from {from} have reached {step} more than once, although earlier keys did so only once."
+  zh: "来自 {from} 的 Key 多次到达 {step}，而此前的 Key 只到达一次。"
 
 # The notes beside a step.
+usual-note:
+  en: "this share is usual"
+  zh: "该比例属于常态"
+late-note:
+  en: "late: keys now take {delay:duration}"
+  zh: "有延迟：目前需要 {delay:duration}"
+twice-sampled-note:
+  en: "{keys:number} of {of:number} sampled keys arrived more than once"
+  zh: "抽样的 {of:number} 个 Key 中有 {keys:number} 个多次到达"
 separator: {en: "; ", zh: "；"}
 missing:
   en: "{keys:number} {keys:plural|has|have} not arrived"
@@ -63,8 +81,14 @@ reason.expired:
   en: "{keys:number} deleted by retention before being consumed"
   zh: "{keys:number} 个在消费之前已过期删除"
 reason.underway:
-  en: "{keys:number} still within the usual time"
-  zh: "{keys:number} 个仍在通常的时间之内"
+  en: "{keys:number} still underway"
+  zh: "{keys:number} 个仍在途中"
+reason.blocked:
+  en: "{keys:number} waiting for another step"
+  zh: "{keys:number} 个在等待其他步骤"
+reason.twice:
+  en: "{keys:number} arrived more than once"
+  zh: "{keys:number} 个多次到达"
 reason.no-group:
   en: "{keys:number} with nothing following"
   zh: "{keys:number} 个没有后续消息"
@@ -159,11 +183,41 @@ group-unproven:
   en: "No replay is offered, because a step that is not visible may come between {group} and {step}, and a replay would then repeat the work of {group}. If it sends to {step} itself, name it as the consumer group (--group {group})."
   zh: "未提供重放：{group} 与 {step} 之间可能存在不可见的步骤，此时重放会让 {group} 重复处理。如果确实由它直接发送到 {step}，请将其指定为消费组（--group {group}）。"
 group-unknown:
-  en: "To see the reasons and to replay, name the consumer group that sends to {step} (--group)."
-  zh: "如需查看原因并重放，请指定向 {step} 发送消息的消费组（--group）。"
+  en: "To replay, name the consumer group that sends to {step} (--group)."
+  zh: "如需重放，请指定向 {step} 发送消息的消费组（--group）。"
 group-readers:
-  en: "To see the reasons and to replay, name the consumer group that sends to {step} (--group). {topic} is read by {groups}."
-  zh: "如需查看原因并重放，请指定向 {step} 发送消息的消费组（--group）。消费 {topic} 的消费组：{groups}。"
+  en: "To replay, name the consumer group that sends to {step} (--group). {topic} is read by {groups}."
+  zh: "如需重放，请指定向 {step} 发送消息的消费组（--group）。消费 {topic} 的消费组：{groups}。"
+advice-late:
+  en: "Older keys are still arriving, after {delay:duration}, so the newer ones count as underway. Replaying those would handle them twice."
+  zh: "较早的 Key 仍在陆续到达（延迟 {delay:duration}），因此较新的 Key 视为在途。重放会导致它们被处理两次。"
+advice-blocked:
+  en: "Keys reach {awaits} before {step}, and some have not. Look at that step first, and do not replay them for this one."
+  zh: "Key 通常先到达 {awaits}，再到达 {step}，而部分 Key 尚未到达前者。请先排查该步骤，不要为当前步骤重放它们。"
+advice-usual:
+  en: "This is usual: {share:percent} of the keys have reached {step} ever since {since:time}. The step probably filters on purpose, so no replay is offered. If it used to pass on more, start the range at that time."
+  zh: "这属于常态：自 {since:time} 起，到达 {step} 的 Key 一直为 {share:percent}。该步骤很可能是有意过滤，因此不提供重放。如果过去的比例更高，请将时间范围的起点设到那时。"
+advice-earlier:
+  en: "A replay leaves out {keys:count|key|keys} from before {at:time}, when {share:percent} arrived, because the step may drop a few on purpose."
+  zh: "重放不包含 {at:time} 之前的 {keys:number} 个 Key：当时有 {share:percent} 到达，该步骤可能会有意丢弃少量 Key。"
+doubt-held:
+  en: "{keys:count|key|keys} may still be waiting inside the application, such as in a thread pool or an outbox, and a replay would then handle them twice. Check that, or list them again once newer keys arrive."
+  zh: "有 {keys:number} 个 Key 可能仍在应用内部（如线程池或发件箱）等待，此时重放会导致重复处理。请先确认，或等较新的 Key 到达后再次查看。"
+doubt-unsettled:
+  en: "At best, {share:percent} of the keys have reached {step}, so some of these may have stopped on purpose. A replay would handle those again too."
+  zh: "到达 {step} 的 Key 最多时也只有 {share:percent}，因此其中部分 Key 可能是有意中断的。重放也会再次处理它们。"
+doubt-blocked:
+  en: "A replay would also deliver {keys:count|key|keys} that {keys:plural|has|have} not reached {awaits}. Repair that step first."
+  zh: "重放还会投递 {keys:number} 个尚未到达 {awaits} 的 Key。请先修复该步骤。"
+twice-keys:
+  en: "{keys:count|key|keys} in {from} {keys:plural|has|have} reached {step} more than once."
+  zh: "{from} 中有 {keys:number} 个 Key 多次到达 {step}。"
+twice-keys-sampled:
+  en: "In a sample, {keys:count|key|keys} in {from} {keys:plural|has|have} reached {step} more than once."
+  zh: "抽样显示，{from} 中有 {keys:number} 个 Key 多次到达 {step}。"
+twice-sample:
+  en: "These keys come from a sample. Choose a shorter range to list them all."
+  zh: "这些 Key 来自抽样。如需列出全部，请缩短时间范围。"
 values-expired:
   en: "{keys:count|business ID|business IDs} cannot be shown, because the log no longer has the messages."
   zh: "有 {keys:number} 个业务 ID 无法显示，因为日志中已没有对应的消息。"
@@ -177,8 +231,8 @@ stopped-unknown:
   en: "No key in {from} is known to have stopped, but the trail is incomplete."
   zh: "未发现 {from} 中有 Key 中断，但消息轨迹不完整。"
 stopped-none:
-  en: "Every key in {from} has reached its next step, or is still within the usual time."
-  zh: "{from} 中的每个 Key 都已继续流转，或仍在通常的时间之内。"
+  en: "Every key in {from} has reached its next step, or is still underway."
+  zh: "{from} 中的每个 Key 都已继续流转，或仍在途中。"
 
 # The command line.
 cli.columns:
@@ -204,8 +258,14 @@ cli.difference:
   en: "What sets them apart: {stopped:percent} of their messages {text} ({arrived:percent} for the keys that arrived)."
   zh: "它们的特征：{stopped:percent} 的消息{text}（已到达的 Key 中为 {arrived:percent}）。"
 cli.replay:
-  en: "Once the consumer is fixed, replay those that were consumed: {command}"
-  zh: "修复消费者后，可重放已消费的消息：{command}"
+  en: "Once the consumer is fixed, replay those that were consumed. Its handler then runs again from the start: {command}"
+  zh: "修复消费者后，可重放已消费的消息，处理程序会从头再执行一次：{command}"
+cli.replay-doubtful:
+  en: "Replay them only if you have ruled that out, and the consumer is fixed: {command}"
+  zh: "仅在排除上述情况并修复消费者后才可重放：{command}"
+cli.candidates:
+  en: "one of {groups}"
+  zh: "{groups} 之一"
 cli.rule:
   en: "If every key should arrive, get notified when some do not: {command}"
   zh: "如果每个 Key 都应到达，可在未到达时接收通知：{command}"

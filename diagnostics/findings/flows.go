@@ -14,58 +14,120 @@ import (
 // The findings of package flows come from the trail rather than the ledger. They never notify, because only an owner knows whether
 // every key should arrive.
 const (
-	StepStopped = "step-stopped" // nearly every key used to reach a step of a flow, and many no longer do
+	StepStopped  = "step-stopped"  // nearly every key used to reach a step of a flow, and many no longer do
+	StepRepeated = "step-repeated" // keys used to reach a step of a flow once, and many now reach it more often
 )
 
-// A BrokenStep is a step of a flow that many keys no longer reach.
+// A BrokenStep is a step of a flow that many keys no longer reach, or reach more than once.
 type BrokenStep struct {
 	From, To                    trail.FlowStep
-	Group                       string   // which performs it
+	Group                       string   // which performs it; empty if that is unknown
+	Candidates                  []string // the groups that may, if it is unknown
 	Fields, NextFields          []string // the business IDs that are followed, as in trail.FollowUp
 	SinceMicros, DetectedMicros int64
-	CountedMicros, LastMicros   int64   // the start of the counts, and the last lost key
-	Before                      float64 // the share that used to arrive
-	Keys, Lost, Dead            int     // Dead is a part of Lost
+	CountedMicros, LastMicros   int64   // the start of the counts, and the last faulty key
+	Before                      float64 // the share of keys that used to be fine
+	Keys, Lost                  int     // Lost counts the faulty ones
 	Exact                       bool    // whether those are not from a sample
-	Attribute, Value            string  // the attribute that the lost keys share; see package compare
+	// Dead, Blocked and Held are parts of Lost: the keys that the group DeadIn has dead-lettered, those that have not reached the
+	// step Awaits either, and those that may be waiting inside the application.
+	Dead, Blocked, Held int
+	DeadIn, Awaits      string
+	Attribute, Value    string // the attribute that the lost keys share; see package compare
 }
 
-// Finding describes the step.
+// Finding describes a step that loses keys.
 func (b *BrokenStep) Finding() Finding {
-	title := "step-stopped"
-	if !b.Exact {
-		title = "step-stopped-sampled"
-	}
-	f := newFinding(StepStopped, title, b.SinceMicros).set("group", b.Group, "topic", b.From.Topic, "from", b.From.String(), "next", b.To.String(),
-		"lost", b.Lost, "keys", b.Keys, "share", float64(b.Lost)/float64(b.Keys), "before", b.Before, "dead", b.Dead,
-		"consumed", b.Lost-b.Dead, "counted", b.CountedMicros, "last", b.LastMicros, "culprit", b.Value)
-	if len(b.Fields) > 0 {
-		f.set("idField", strings.Join(b.Fields, ","), "nextIdField", strings.Join(b.NextFields, ","))
-		f.note("step-by-id", "")
-	}
-	f.ID = fmt.Sprintf("%s-%x", StepStopped, trail.KeyHash(b.From.String()+" "+b.To.String()))
-	f.Severity, f.DetectedMicros = Major, b.DetectedMicros
-	f.Groups, f.Topics = []string{b.Group}, slices.Compact([]string{b.From.Topic, b.To.Topic})
+	consumed := b.Lost - b.Dead - b.Blocked
+	f := b.newFinding(StepStopped).set("dead", b.Dead, "consumed", consumed, "culprit", b.Value)
 	if b.Attribute != "" {
 		f.because(Suspected, "step-"+b.Attribute)
 	}
 	if b.Attribute == "client" {
 		f.Consumers = []string{b.Value}
 	}
-	// The range starts earlier, so that the page can show how the step used to work.
-	from := b.CountedMicros - (10 * time.Minute).Microseconds()
-	query := url.Values{"topic": {b.From.String()}, "next": {b.To.String()}, "group": {b.Group}, "from": {strconv.FormatInt(from/1000, 10)}}
-	if len(b.Fields) > 0 { // the group is only inferred, and the page would take it as confirmed for a replay
-		query.Del("group")
-	}
-	if b.Lost > b.Dead {
+	switch {
+	case consumed == 0:
+	case b.Group != "":
 		f.note("step-consumed", "")
+	case len(b.Candidates) > 0:
+		f.note("step-candidates", "")
+	default:
+		f.note("step-no-sender", "")
 	}
 	if b.Dead > 0 {
-		f.note("step-dead", "/dlq/"+url.PathEscape(b.Group))
+		f.note("step-dead", "/dlq/"+url.PathEscape(b.DeadIn), "deadIn", b.DeadIn)
 	}
-	return *f.note("step-before", "").advise("step-repair", "/flows?"+query.Encode())
+	if b.Blocked > 0 {
+		f.note("step-blocked", "", "blocked", b.Blocked, "awaits", b.Awaits)
+		if awaited := trail.ParseFlowStep(b.Awaits).Topic; !slices.Contains(f.Topics, awaited) {
+			f.Topics = slices.Insert(f.Topics, 1, awaited)
+		}
+	}
+	mayBeHeld := 2*b.Held > consumed
+	if mayBeHeld {
+		f.note("step-held", "")
+	}
+	f.note("step-before", "")
+	advice := "step-repair"
+	switch {
+	case 2*b.Blocked > b.Lost:
+		advice, f.Groups = "step-check-awaited", nil
+	case consumed == 0:
+		advice = "step-resend"
+	case mayBeHeld:
+		advice = "step-check-held"
+	case b.Group == "":
+		advice = "step-find-sender"
+	}
+	return *f.advise(advice, b.page(""))
 }
+
+// RepetitionFinding describes a step that keys reach more than once.
+func (b *BrokenStep) RepetitionFinding() Finding {
+	f := b.newFinding(StepRepeated)
+	switch {
+	case b.Group != "":
+		f.note("step-sender", "")
+	case len(b.Candidates) > 0:
+		f.note("step-candidates", "")
+	}
+	return *f.note("step-once-before", "").advise("step-list-repeated", b.page("twice"))
+}
+
+func (b *BrokenStep) newFinding(code string) *Finding {
+	title := code
+	if !b.Exact {
+		title += "-sampled"
+	}
+	f := newFinding(code, title, b.SinceMicros).set("topic", b.From.Topic, "from", b.From.String(), "next", b.To.String(),
+		"lost", b.Lost, "keys", b.Keys, "share", float64(b.Lost)/float64(b.Keys), "before", b.Before, "counted", b.CountedMicros, "last", b.LastMicros)
+	f.ID = fmt.Sprintf("%s-%x", code, trail.KeyHash(b.From.String()+" "+b.To.String()))
+	f.Severity, f.DetectedMicros, f.Topics = Major, b.DetectedMicros, slices.Compact([]string{b.From.Topic, b.To.Topic})
+	if b.Group != "" {
+		f.set("group", b.Group).Groups = []string{b.Group}
+	} else {
+		f.set("candidates", strings.Join(b.Candidates, ", "))
+	}
+	if len(b.Fields) > 0 {
+		f.set("idField", strings.Join(b.Fields, ","), "nextIdField", strings.Join(b.NextFields, ","))
+		f.note("step-by-id", "")
+	}
+	return f
+}
+
+// page returns the path of the step's list of keys. It does not name the group, which the page would take as confirmed for a replay.
+func (b *BrokenStep) page(reason string) string {
+	// The range starts earlier, so that the page can show how the step used to work.
+	from := b.CountedMicros - (10 * time.Minute).Microseconds()
+	query := url.Values{"topic": {b.From.String()}, "next": {b.To.String()}, "from": {strconv.FormatInt(from/1000, 10)}}
+	if reason != "" {
+		query.Set("reason", reason)
+	}
+	return "/flows?" + query.Encode()
+}
+
+func (f *Finding) isAboutStep() bool { return f.Code == StepStopped || f.Code == StepRepeated }
 
 // With returns a copy of r that also has some active findings.
 func (r *Report) With(more []Finding) *Report {
@@ -81,8 +143,14 @@ func (r *Report) With(more []Finding) *Report {
 // values. hidden gets the business IDs that are followed in a topic, if any.
 func (r *Report) WithoutFlowsOf(hidden func(topic string, fields []string) bool) *Report {
 	reveals := func(f Finding) bool {
-		return f.Code == StepStopped && (hidden(f.Topics[0], trail.ParseFields(f.Values["idField"])) ||
-			hidden(f.Topics[len(f.Topics)-1], trail.ParseFields(f.Values["nextIdField"])))
+		if !f.isAboutStep() {
+			return false
+		}
+		earlier, later := trail.ParseFields(f.Values["idField"]), trail.ParseFields(f.Values["nextIdField"])
+		// The field of an awaited step is not recorded, so either name counts there.
+		awaited := trail.ParseFlowStep(f.Values["awaits"]).Topic
+		return hidden(f.Topics[0], earlier) || hidden(trail.ParseFlowStep(f.Values["next"]).Topic, later) ||
+			awaited != "" && hidden(awaited, slices.Concat(earlier, later))
 	}
 	if !slices.ContainsFunc(r.Active, reveals) {
 		return r

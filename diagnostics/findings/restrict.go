@@ -64,7 +64,7 @@ func (f *Finding) restrict(v inspect.Visibility) bool {
 		return false
 	}
 	topics := slices.DeleteFunc(slices.Clone(f.Topics), func(name string) bool { return !v.SeesTopic(name) })
-	if f.Code == StepStopped && len(topics) < len(f.Topics) { // even the hidden step's existence must not show
+	if f.isAboutStep() && len(topics) < len(f.Topics) { // even the hidden step's existence must not show
 		return false
 	}
 	if similar := f.Values["similar"]; f.Code == TopicMissing && !v.SeesTopic(similar) {
@@ -102,10 +102,18 @@ func RestrictValues(values map[string]string, v inspect.Visibility) map[string]s
 			hidden = value != "" && !v.SeesTopic(values["changeTopic"])
 		case "changeSettings":
 			hidden = values["changeTopic"] != "" && !v.SeesTopic(values["changeTopic"])
-		case "group", "forwarder":
+		case "group", "forwarder", "deadIn":
 			hidden = !v.SeesGroup(value)
 		case "producer": // of checked transactions
 			hidden = values["checks"] != "" && !v.SeesGroup(value)
+		case "candidates":
+			names := strings.Split(value, ", ")
+			for i, name := range names {
+				if name != "" && !v.SeesGroup(name) {
+					names[i] = HiddenName
+				}
+			}
+			value = strings.Join(names, ", ")
 		case "application":
 			value = RestrictApplication(value, v)
 		case "reason":

@@ -26,6 +26,7 @@ const (
 type world struct {
 	*rand.Rand
 	messages []trail.Message
+	copies   []trail.Message // retries and replays
 	records  trail.Sample
 	gaps     []trail.Gap
 	now      int64
@@ -94,14 +95,30 @@ func (w *world) Handlings(context.Context, []trail.Message) (trail.Sample, error
 	return w.records, nil
 }
 
+func (w *world) Redeliveries(_ context.Context, _, _ int64, _ []string, visit func(*trail.Message)) error {
+	for _, m := range w.copies {
+		visit(&m)
+	}
+	return nil
+}
+
 func (w *world) Unfollowed(_ context.Context, q trail.UnfollowedQuery, visit func(*trail.Message) error) error {
 	if q.ByID() {
 		return w.unfollowedIDs(&q, visit)
 	}
-	keys := slices.DeleteFunc(slices.Clone(q.Keys), func(key string) bool {
-		return slices.ContainsFunc(w.messages, func(m trail.Message) bool { return m.Topic == q.In[0].Topic && slices.Contains(m.Keys, key) })
+	followed := map[string]bool{}
+	for _, m := range w.messages {
+		for _, key := range m.Keys {
+			followed[key] = followed[key] || q.IsNext(&m)
+		}
+	}
+	return w.between(q.FromMicros, q.ToMicros, []string{q.Step.Topic}, func(m *trail.Message) error {
+		m.Keys = slices.DeleteFunc(slices.Clone(m.Keys), func(key string) bool { return followed[key] })
+		if len(m.Keys) == 0 {
+			return nil
+		}
+		return visit(m)
 	})
-	return visit(&trail.Message{Keys: keys})
 }
 
 func (w *world) judge(_ context.Context, _, _ string, _ Period, messages []reconcile.Stored) ([]reconcile.Outcome, error) {

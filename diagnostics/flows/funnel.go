@@ -33,7 +33,7 @@ type Funnel struct {
 	Rows []Row `json:"rows"`
 	// Truncated reports that steps beyond the limit of 100 are left out.
 	Truncated bool   `json:"truncated"`
-	Headline  int    `json:"headline"` // index of the row that most needs attention: one that has worsened, or else the one that misses the most
+	Headline  int    `json:"headline"` // index of the row that most needs attention: one that has worsened, repeats keys or is late, or else the one that misses the most
 	Text      string `json:"text"`     // the result in one sentence
 }
 
@@ -68,7 +68,7 @@ type Row struct {
 	Reached   int    `json:"reached"`   // keys that have reached this step
 	Elsewhere int    `json:"elsewhere"` // keys that have taken an alternative
 	Scheduled int    `json:"scheduled"` // keys whose message for this step was scheduled or is transactional, and has not been delivered
-	Underway  int    `json:"underway"`  // keys that are still within the usual time
+	Underway  int    `json:"underway"`  // keys that are still within the usual time, or behind older keys that are still arriving
 	Unknown   int    `json:"unknown"`   // keys that could not be followed for that long, because of a gap, the end of a sampled period or unindexed messages
 	Missing   int    `json:"missing"`   // keys that have not arrived in the usual time
 	// the share that has reached the step, from 0 to 1, among the keys that have had the usual time; -1 if none has
@@ -76,6 +76,10 @@ type Row struct {
 	MedianMicros int64   `json:"medianMicros"` // median time from the step that it follows, in microseconds
 	P99Micros    int64   `json:"p99Micros"`    // 99th percentile of that time, in microseconds
 	UsualMicros  int64   `json:"usualMicros"`  // the time after which a key counts as missing, in microseconds
+	Late         int     `json:"late"`         // how many of the keys that are underway have exceeded the usual time
+	DelayMicros  int64   `json:"delayMicros"`  // if late keys are still arriving, how long the last one took, in microseconds; otherwise 0
+	Twice        int     `json:"twice"`        // keys that have reached the step more than once, although earlier keys hardly ever did
+	Steady       bool    `json:"steady"`       // whether the same share of keys has gone missing throughout, as at a step that filters
 
 	Shift     *Shift     `json:"shift"`     // a significant change in the share of missing keys; null if there is none
 	Worsened  bool       `json:"worsened"`  // whether keys are missing, although nearly all arrived on one side of the shift
@@ -87,12 +91,26 @@ type Row struct {
 	EvidenceText string `json:"evidenceText"`
 
 	link    *Link
+	pace    Pace
 	missing []passage
 }
 
 // IsReliable reports whether nearly every key has reached the step, at least for a while.
 func (r *Row) IsReliable() bool {
 	return r.Share >= reliable || r.Shift != nil && max(r.Shift.Before, r.Shift.After) >= reliable
+}
+
+// MainReason returns the reason that lists the keys of a row's headline, or "" for those that have stopped.
+func (r *Row) MainReason() string {
+	switch {
+	case r.Worsened:
+		return ""
+	case r.Twice > 0:
+		return Twice
+	case r.Late > 0:
+		return Underway
+	}
+	return ""
 }
 
 // HasMixedKeys reports whether the earlier step also has keys that are not followed, and that no prefix excludes.
@@ -155,16 +173,26 @@ func (s *Survey) funnelsFrom(mayStart func(trail.FlowStep) bool) (all []Funnel) 
 		s.addRows(&f, step, 1, own)
 		start, next := &f.Rows[0], &f.Rows[1]
 		start.Keys, start.Reached, start.OneIn, start.Exact, start.Share = next.Keys, next.Keys, next.OneIn, next.Exact, 1
-		start.NextIDField, f.Headline = next.IDField, 1
-		for i, r := range f.Rows {
-			if worst := &f.Rows[f.Headline]; cmp.Or(order(r.Worsened)-order(worst.Worsened), r.Missing*int(r.OneIn)-worst.Missing*int(worst.OneIn)) > 0 {
-				f.Headline = i
-			}
-		}
+		start.NextIDField = next.IDField
+		f.chooseHeadline()
 		maps.Copy(shown, own)
 		all = append(all, f)
 	}
 	return all
+}
+
+func (f *Funnel) chooseHeadline() {
+	urgency := func(r *Row) []int {
+		isBlocked := len(r.Reasons) > 0 && r.Reasons[0].Reason == Blocked
+		isUnexplained := r.Missing > 0 && !r.Steady && !isBlocked
+		return []int{order(r.Worsened), order(r.Twice > 0), order(r.Late > 0), order(isUnexplained), r.Missing * int(r.OneIn)}
+	}
+	f.Headline = 1
+	for i := range f.Rows {
+		if slices.Compare(urgency(&f.Rows[i]), urgency(&f.Rows[f.Headline])) > 0 {
+			f.Headline = i
+		}
+	}
 }
 
 func (s *Survey) addRows(f *Funnel, from trail.FlowStep, depth int, shown map[trail.FlowStep]bool) {
@@ -190,16 +218,20 @@ func (s *Survey) RowOf(l *Link) Row {
 	m := s.measure(l)
 	r := Row{Step: l.To, From: l.From, Depth: 1, Producer: s.producerOf(l.To), Group: l.Group, GroupEvidence: l.GroupEvidence,
 		Candidates: l.Candidates, ByTrace: l.ByTrace, KeyPrefix: l.KeyPrefix, Reused: l.Reused, Alternatives: l.Alternatives,
-		OneIn: max(m.oneIn, 1), Exact: m.oneIn <= 1 && s.Whole, Keys: len(m.passages), Share: -1,
-		MedianMicros: m.median, P99Micros: m.p99, UsualMicros: m.usual, link: l,
+		OneIn: max(m.oneIn, 1), Exact: s.isExact(m), Keys: len(m.passages), Share: -1,
+		MedianMicros: m.median, P99Micros: m.p99, UsualMicros: m.UsualMicros, DelayMicros: m.DelayMicros, link: l, pace: m.Pace,
 		IDField: strings.Join(l.Fields, ","), NextIDField: strings.Join(l.NextFields, ","), Unindexed: m.unindexed}
 	counts := map[state]*int{reached: &r.Reached, elsewhere: &r.Elsewhere, scheduled: &r.Scheduled, underway: &r.Underway, unwatched: &r.Unknown,
-		unindexed: &r.Unknown, missing: &r.Missing}
+		late: &r.Underway, unindexed: &r.Unknown, missing: &r.Missing}
 	for _, p := range m.passages {
 		*counts[p.state]++
+		r.Late += order(p.state == late)
 		if p.state == missing {
 			r.missing = append(r.missing, p)
 		}
+	}
+	if x, ok := breakOf(m.arrived(), passage.isRepeated); ok {
+		r.Twice = countOf(m.passages, func(p passage) bool { return p.repeated && p.AppendedMicros >= x.atMicros })
 	}
 	judged := s.judged(m)
 	if len(judged) == 0 {
@@ -211,9 +243,10 @@ func (s *Survey) RowOf(l *Link) Row {
 		arrived += i.Reached
 	}
 	r.Share = float64(arrived) / float64(len(judged))
-	x, ok := breakOf(judged)
+	r.Steady = isSteady(judged)
+	x, ok := breakOf(judged, passage.isMissing)
 	if !ok {
-		x, ok = shiftOf(judged)
+		x, ok = shiftOf(judged, passage.isMissing)
 	}
 	if ok {
 		r.Shift = &Shift{AtMicros: x.atMicros, Before: 1 - float64(x.missedBefore)/float64(x.before), After: 1 - float64(x.missedAfter)/float64(x.after)}

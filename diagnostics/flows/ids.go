@@ -32,10 +32,11 @@ func (s *Survey) findIdentities(ctx context.Context, windows []Period) (*census,
 			s.distinctIDs[p.topic] = p
 		}
 	}
-	if len(c.profiles) == 0 && len(s.q.Known) == 0 {
+	knowsLinkByID := slices.ContainsFunc(s.q.Known, (*Link).byID)
+	if len(c.profiles) == 0 && !knowsLinkByID {
 		return c, nil
 	}
-	mayHaveCases := len(s.q.Known) > 0 || c.mayHaveCases()
+	mayHaveCases := knowsLinkByID || c.mayHaveCases()
 	sparse := map[string]bool{} // the topics of which the sample has only some keys
 	for _, m := range s.messages {
 		if s.oneIn[m.Topic] == 1 {

@@ -1,7 +1,6 @@
 package flows
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -19,6 +18,7 @@ const (
 	elsewhere       // it took an alternative
 	scheduled       // its next message has been sent, but not delivered
 	underway        // it is still within the usual time
+	late            // it may be queued behind older keys that are still arriving
 	unwatched       // the sample or the trail ends before the usual time is over
 	unindexed       // its follow-up may be a message whose business IDs are not in the trail
 	missing
@@ -27,9 +27,10 @@ const (
 // A passage is a key's arrival in a link's earlier step.
 type passage struct {
 	*seen
-	key   name
-	state state
-	took  int64
+	key      name
+	state    state
+	took     int64
+	repeated bool // the later step has the key more often than the earlier one
 }
 
 // A measurement has the passages of a link, oldest first.
@@ -37,19 +38,30 @@ type measurement struct {
 	passages    []passage
 	oneIn       uint64
 	median, p99 int64
-	usual       int64 // after which a key is missing
+	Pace
 	unindexed   Unindexed
 	lastUnknown int64 // the time of the last passage in the state unindexed
 }
+
+// arrived returns the passages that have reached the later step.
+func (m *measurement) arrived() []passage {
+	return slices.DeleteFunc(slices.Clone(m.passages), func(p passage) bool { return p.state != reached })
+}
+
+func (s *Survey) isExact(m *measurement) bool { return m.oneIn <= 1 && s.Whole }
 
 func has(step trail.FlowStep, m *seen) bool {
 	return m.Topic == step.Topic && (step.Tag == "" || m.Tag == step.Tag)
 }
 
 // measure follows each sampled key of a link's earlier step. Like trail.Flows.Unfollowed, it accepts a follow-up at any time, unless the
-// keys are reused.
+// keys are reused. The caller must not change the result.
 func (s *Survey) measure(l *Link) *measurement {
+	if known := s.measured[l]; known != nil {
+		return known
+	}
 	out := &measurement{oneIn: s.oneIn[l.From.Topic]}
+	s.measured[l] = out
 	for _, step := range l.FollowUp().In {
 		out.oneIn = max(out.oneIn, s.oneIn[step.Topic])
 	}
@@ -76,16 +88,17 @@ func (s *Survey) measure(l *Link) *measurement {
 			delays = append(delays, p.took)
 		}
 	}
-	out.usual = minUsual.Microseconds()
+	out.UsualMicros = minUsual.Microseconds()
 	slices.Sort(delays)
 	if len(delays) > 0 {
 		out.median, out.p99 = delays[len(delays)/2], delays[len(delays)*99/100]
 		// Keys that were repaired have taken very long, and must not count as usual.
-		out.usual = max(out.usual, min(2*out.p99, 10*max(out.median, delays[len(delays)/4])))
+		out.UsualMicros = max(out.UsualMicros, min(2*out.p99, 10*max(out.median, delays[len(delays)/4])))
 	}
+	out.Pace = paceOf(s.deliveredOnce(l, out.passages), out.UsualMicros, s.q.NowMicros)
 	sent, absent := s.undeliveredKeys(l), 0
 	for _, p := range out.passages {
-		absent += order(p.state == missing && !sent[p.key.text] && s.lateness(s.Periods, p.AppendedMicros, out.usual) == missing)
+		absent += order(p.state == missing && !sent[p.key.text] && s.lateness(p.AppendedMicros, out.Pace) == missing)
 	}
 	out.unindexed = s.shapes.unindexed(l.From, new(l.FollowUp()), s.shapes, absent*int(out.oneIn))
 	for i := range out.passages {
@@ -96,7 +109,7 @@ func (s *Survey) measure(l *Link) *measurement {
 		case p.AppendedMicros <= out.unindexed.UntilMicros:
 			p.state, out.lastUnknown = unindexed, p.AppendedMicros
 		default:
-			p.state = s.lateness(s.Periods, p.AppendedMicros, out.usual)
+			p.state = s.lateness(p.AppendedMicros, out.Pace)
 		}
 	}
 	return out
@@ -129,11 +142,13 @@ func (s *Survey) undeliveredKeys(l *Link) map[string]bool {
 }
 
 // lateness returns the state of a key that has no follow-up.
-func (s *Survey) lateness(periods []Period, at, usual int64) state {
+func (s *Survey) lateness(at int64, pace Pace) state {
 	switch {
-	case at+usual > s.q.NowMicros:
+	case at+pace.UsualMicros > s.q.NowMicros:
 		return underway
-	case at+usual > watchedUntil(periods, at):
+	case pace.isQueued(at):
+		return late
+	case at+pace.UsualMicros > watchedUntil(s.Periods, at):
 		return unwatched
 	}
 	return missing
@@ -143,6 +158,8 @@ func (x *index) follow(l *Link, m *seen, n name) passage {
 	p, others := passage{seen: m, key: n, state: missing}, x.byName[n]
 	if l.Reused {
 		others = x.round(m, n)
+	} else {
+		p.repeated = repeats(l, others)
 	}
 	for _, o := range others {
 		switch {
@@ -158,51 +175,26 @@ func (x *index) follow(l *Link, m *seen, n name) passage {
 	return p
 }
 
+// repeats reports whether a link's later step has more of a key's messages than its earlier step. Each tag counts as an event of its own.
+func repeats(l *Link, ofKey []*seen) bool {
+	if len(ofKey) < 3 {
+		return false
+	}
+	earlier, later, most := 0, map[string]int{}, 0
+	for _, m := range ofKey {
+		earlier += order(has(l.From, m))
+		if has(l.To, m) {
+			later[m.Tag]++
+			most = max(most, later[m.Tag])
+		}
+	}
+	return most > earlier
+}
+
 // judged returns the passages that have had their usual time, so that the quick ones do not outweigh the others.
 func (s *Survey) judged(m *measurement) []passage {
 	return slices.DeleteFunc(slices.Clone(m.passages), func(p passage) bool {
 		// While a follow-up may be unindexed, only arrivals are known. Counting them would make the step look reliable.
-		return s.lateness(s.Periods, p.AppendedMicros, m.usual) != missing || p.AppendedMicros <= m.lastUnknown
+		return s.lateness(p.AppendedMicros, m.Pace) != missing || p.AppendedMicros <= m.lastUnknown
 	})
-}
-
-// A shift is the moment from which a different share of keys has gone missing.
-type shift struct {
-	atMicros                  int64
-	before, after             int // passages
-	missedBefore, missedAfter int
-}
-
-const (
-	minBaseline = 2 * minKeys
-	// minSurprise is the likelihood ratio, as a G statistic, beyond which a shift is not taken for chance.
-	minSurprise = 25
-)
-
-// shiftOf returns the most significant shift in some passages, if there is one.
-func shiftOf(all []passage) (best shift, found bool) {
-	missed := 0
-	for _, p := range all {
-		missed += order(p.state == missing)
-	}
-	most, sofar := float64(minSurprise), 0
-	for i, p := range all {
-		if i >= minBaseline && len(all)-i >= minKeys {
-			surprise := 2 * (logLikelihood(sofar, i) + logLikelihood(missed-sofar, len(all)-i) - logLikelihood(missed, len(all)))
-			if surprise > most {
-				best, most, found = shift{p.AppendedMicros, i, len(all) - i, sofar, missed - sofar}, surprise, true
-			}
-		}
-		sofar += order(p.state == missing)
-	}
-	return best, found
-}
-
-func logLikelihood(k, n int) (sum float64) {
-	for _, part := range []int{k, n - k} {
-		if part > 0 {
-			sum += float64(part) * math.Log(float64(part)/float64(n))
-		}
-	}
-	return sum
 }

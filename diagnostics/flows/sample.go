@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -42,8 +43,10 @@ type Query struct {
 	Includes func(topic string) bool
 	// Traffic may hold the range's traffic, if the caller has already read it.
 	Traffic *trail.Traffic
-	// Known lists links by business IDs that must be measurable even if the range no longer shows them.
+	// Known lists links that must be measurable even if the range no longer shows them.
 	Known []*Link
+
+	readsAll bool // MaxScanned does not apply
 }
 
 // A Period is a time range.
@@ -64,6 +67,7 @@ type Survey struct {
 	TopicsLeftOut int
 
 	q           Query
+	endMicros   int64 // until when the keys are followed
 	source      Source
 	stored      map[string]uint64 // messages by topic
 	oneIn       map[string]uint64 // by topic
@@ -73,6 +77,7 @@ type Survey struct {
 	split       map[string]bool   // the topics whose tags are steps
 	obstacle    map[string]string // by topic, why its keys may not lead anywhere
 	indexes     map[indexKey]*index
+	measured    map[*Link]*measurement
 
 	excludesTopics bool // Query.Includes has rejected a topic with messages
 
@@ -89,6 +94,8 @@ type seen struct {
 	handlers []handling // nil unless they were read
 	values   *carrier   // nil unless it is in the sample of business IDs
 	onlyByID bool       // it is not in the sample of keys
+	// redeliveredTo lists the consumer groups that have had a retry or a replay of it. It is read only if its key was slow.
+	redeliveredTo []string
 }
 
 // sentMicros returns when the application sent the message. For a scheduled one, that is by the producer's clock.
@@ -101,11 +108,35 @@ func (m *seen) sentMicros() int64 {
 
 // Read takes a sample, and discovers its links.
 func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
+	s, err := sample(ctx, source, q)
+	if err != nil {
+		return nil, err
+	}
+	s.chooseSteps()
+	if err := s.discover(ctx); err != nil {
+		return nil, err
+	}
+	return s, s.readRedeliveries(ctx, slices.Concat(s.Links, q.Known))
+}
+
+// followOnly makes the keys that a link expects its family. A sample of only its own topics may have formed other families.
+func (s *Survey) followOnly(l *Link) {
+	s.familyOf = func(key string) family {
+		if strings.HasPrefix(key, l.KeyPrefix) {
+			return family{prefix: l.KeyPrefix}
+		}
+		return family{}
+	}
+	clear(s.indexes)
+}
+
+// sample reads the sample of a range.
+func sample(ctx context.Context, source Source, q Query) (*Survey, error) {
 	q.ToMicros = min(q.ToMicros, q.NowMicros)
 	end := min(q.NowMicros, q.ToMicros+min(q.ToMicros-q.FromMicros, maxFollowOn.Microseconds()))
 	// Read the coverage first. Rows that are shipped after the sample was taken must not count as evidence for it.
 	s := &Survey{q: q, source: source, Coverage: source.Coverage(ctx, q.FromMicros, end), obstacle: map[string]string{}, indexes: map[indexKey]*index{},
-		hasher: source.IDHasher()}
+		hasher: source.IDHasher(), endMicros: end, measured: map[*Link]*measurement{}}
 	if err := s.countStored(ctx, end); err != nil {
 		return nil, err
 	}
@@ -122,8 +153,7 @@ func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
 		return nil, err
 	}
 	s.Periods = withoutGaps(windows, &s.Coverage)
-	s.chooseSteps()
-	return s, s.discover(ctx)
+	return s, nil
 }
 
 // countStored counts the messages of each topic that may be used.
@@ -153,6 +183,9 @@ func (s *Survey) plan() float64 {
 		total += s.stored[topic]
 	}
 	share := min(1, MaxScanned/float64(total))
+	if s.q.readsAll {
+		share = 1
+	}
 	s.oneIn = samplingRates(topics, func(topic string) float64 { return share * float64(s.stored[topic]) })
 	return share
 }

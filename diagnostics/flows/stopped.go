@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
-	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -24,13 +23,15 @@ const (
 	Filtered = "filtered" // the group's subscription excludes it
 	Skipped  = "skipped"  // the group's offset moved past it
 	Expired  = "expired"  // retention deleted it first
-	Underway = "underway" // it is still within the usual time
+	Underway = "underway" // it is still within the usual time, or older keys are still arriving
+	Blocked  = "blocked"  // it has not reached another step either, which keys pass before this one
 	NoGroup  = "no-group" // nothing followed, and no consumer group is known to perform the step
 	Unknown  = "unknown"  // the trail has a gap, or lacks the business IDs of a message that may have followed
+	Twice    = "twice"    // it has not stopped, but has reached the step more than once; listed only on request
 )
 
 // Reasons lists those values.
-var Reasons = []string{Consumed, Dead, Retrying, Waiting, Filtered, Skipped, Expired, Underway, NoGroup, Unknown}
+var Reasons = []string{Consumed, Dead, Retrying, Waiting, Filtered, Skipped, Expired, Underway, Blocked, NoGroup, Unknown, Twice}
 
 // Limits of an exact list.
 const (
@@ -40,7 +41,6 @@ const (
 	keysPerPart     = 1_000_000
 	valuesPerBatch  = businessid.MaxIDs / 4 // the store allows four times keysPerPart
 	confirmedAtOnce = 10_000                // keys in one query
-	compared        = 300                   // messages on each side
 )
 
 // ErrTooManyStopped reports that a list exceeds MaxStopped.
@@ -48,7 +48,7 @@ var ErrTooManyStopped = errors.New("more than 200,000 keys have stopped")
 
 // A Reason counts the keys that have stopped for one reason.
 type Reason struct {
-	// consumed (and nothing followed), dead, retrying, waiting, filtered, skipped, expired, underway (within the usual time), no-group (no consumer group is known to perform the step) or unknown
+	// consumed (and nothing followed), dead, retrying, waiting, filtered, skipped, expired, underway (within the usual time, or behind older keys that still arrive), blocked (it has not reached a step that comes first), no-group (no consumer group is known to perform the step), unknown or twice (it has arrived more than once)
 	Reason string `json:"reason"`
 	Keys   int    `json:"keys"` // number of keys
 	Text   string `json:"text"` // both as a phrase
@@ -56,12 +56,14 @@ type Reason struct {
 
 // A Stop is a key that has not reached the next step.
 type Stop struct {
-	Key          string `json:"key"`             // the key, the trace ID or the business ID; empty if the ID could not be read from the log
-	Field        string `json:"field,omitempty"` // for a business ID, the field that has it
-	Reason       string `json:"reason"`          // why; see Reason
-	ID           string `json:"id"`              // ID of its message in the earlier step
-	StoredMicros int64  `json:"storedMicros"`    // when that message was stored, in Unix microseconds
-	Consumer     string `json:"consumer"`        // the client that acknowledged it; may be empty
+	Key          string `json:"key"`              // the key, the trace ID or the business ID; empty if the ID could not be read from the log
+	Field        string `json:"field,omitempty"`  // for a business ID, the field that has it
+	Reason       string `json:"reason"`           // why; see Reason
+	ID           string `json:"id"`               // ID of its message in the earlier step
+	StoredMicros int64  `json:"storedMicros"`     // when that message was stored, in Unix microseconds
+	Consumer     string `json:"consumer"`         // the client that acknowledged it; may be empty
+	Group        string `json:"group,omitempty"`  // the consumer group that the reason is about
+	Awaits       string `json:"awaits,omitempty"` // with the reason blocked, the other step that it has not reached
 
 	place    reconcile.Stored
 	position int64
@@ -112,27 +114,21 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 	if len(stops) == 0 {
 		return nil, coverage, nil
 	}
-	outcomes := make([]reconcile.Outcome, len(stops))
-	if l.Group != "" {
-		places := make([]reconcile.Stored, len(stops))
-		for i := range stops {
-			places[i] = stops[i].place
-		}
-		var err error
-		if outcomes, err = judge(ctx, l.From.Topic, l.Group, periodOf(stops), places); err != nil {
-			return nil, coverage, err
-		}
+	if err := s.setReasons(ctx, judge, l, stops); err != nil {
+		return nil, coverage, err
 	}
 	periods := withoutGaps([]Period{{s.q.FromMicros, s.q.NowMicros}}, &coverage)
 	for i := range stops {
 		stop := &stops[i]
-		stop.Reason, stop.Consumer = reasonOf(&outcomes[i]), outcomes[i].Consumer
+		isRecent := stop.StoredMicros+r.pace.UsualMicros > s.q.NowMicros
 		// The follow-up of a message that the group has got to late can be in any later gap.
 		hasGap := watchedUntil(periods, stop.StoredMicros) < s.q.NowMicros-trail.UsualLag.Microseconds()
-		switch claimsAbsence := stop.Reason == Consumed || stop.Reason == NoGroup; {
-		case stop.StoredMicros+r.UsualMicros > s.q.NowMicros && (claimsAbsence || stop.Reason == Waiting || stop.Reason == Unknown):
+		switch {
+		case stop.claimsAbsence() && r.pace.IsUnderway(stop.StoredMicros, s.q.NowMicros):
 			stop.Reason = Underway
-		case claimsAbsence && hasGap:
+		case isRecent && (stop.Reason == Waiting || stop.Reason == Unknown):
+			stop.Reason = Underway
+		case stop.claimsAbsence() && hasGap:
 			stop.Reason = Unknown
 		}
 	}
@@ -143,16 +139,19 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 	// Count these last, so that they include every message that the search for follow-ups has seen.
 	absent := 0
 	for i := range stops {
-		absent += order(stops[i].Reason == Consumed || stops[i].Reason == NoGroup)
+		absent += order(stops[i].claimsAbsence())
 	}
 	u, err := CountUnindexed(ctx, s.source, l.From, new(l.FollowUp()), Period{stops[0].StoredMicros, math.MaxInt64}, absent)
 	for i := range stops {
-		if stop := &stops[i]; stop.StoredMicros <= max(u.UntilMicros, r.Unindexed.UntilMicros) && (stop.Reason == Consumed || stop.Reason == NoGroup) {
+		if stop := &stops[i]; stop.StoredMicros <= max(u.UntilMicros, r.Unindexed.UntilMicros) && stop.claimsAbsence() {
 			stop.Reason = Unknown
 		}
 	}
 	if u.UntilMicros > r.Unindexed.UntilMicros {
 		r.Unindexed.Later, r.Unindexed.UntilMicros = max(u.Later, r.Unindexed.Later), u.UntilMicros
+	}
+	if err == nil && !r.Steady {
+		err = s.markBlocked(ctx, l, stops)
 	}
 	return stops, coverage, err
 }
@@ -165,7 +164,7 @@ func periodOf(stops []Stop) Period {
 // confirm removes the consumed stops whose keys have arrived. A group that is catching up acknowledges messages between the search
 // for follow-ups and the search for outcomes, and a sample does not cover all later times.
 func (s *Survey) confirm(ctx context.Context, l *Link, stops []Stop) ([]Stop, error) {
-	consumed := slices.DeleteFunc(slices.Clone(stops), func(stop Stop) bool { return stop.Reason != Consumed })
+	consumed := slices.DeleteFunc(slices.Clone(stops), func(stop Stop) bool { return !stop.claimsAbsence() })
 	missing, atOnce := map[name]bool{}, confirmedAtOnce
 	if l.byID() { // the values are compared in memory, not listed in the query
 		atOnce = MaxStopped
@@ -186,21 +185,7 @@ func (s *Survey) confirm(ctx context.Context, l *Link, stops []Stop) ([]Stop, er
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(stops, func(stop Stop) bool { return stop.Reason == Consumed && !missing[stop.name] }), nil
-}
-
-func reasonOf(o *reconcile.Outcome) string {
-	switch {
-	case o.Row == "":
-		return NoGroup
-	case o.Row == reconcile.Once || o.Row == reconcile.Repeated || o.Row == reconcile.Unknown && o.Times > 0:
-		return Consumed
-	case o.Row == reconcile.Pending && o.Reason == reconcile.Retrying:
-		return Retrying
-	case o.Row == reconcile.Pending:
-		return Waiting
-	}
-	return string(o.Row) // dead, filtered, skipped, expired or unknown
+	return slices.DeleteFunc(stops, func(stop Stop) bool { return stop.claimsAbsence() && !missing[stop.name] }), nil
 }
 
 // Count returns the number of stops with each reason, the most frequent first.
@@ -234,7 +219,7 @@ func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) 
 	var rows []*Row
 	for _, f := range funnels {
 		for i := range f.Rows {
-			if r := &f.Rows[i]; r.Exact && r.Missing > 0 && r.Group != "" && !r.Reused {
+			if r := &f.Rows[i]; r.Exact && r.Missing > 0 && (r.Group != "" || r.Worsened) && !r.Reused {
 				rows = append(rows, r)
 			}
 		}
@@ -246,9 +231,39 @@ func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) 
 			return err
 		}
 		r.Reasons, r.Reached, r.Missing = Count(stops), r.Reached+r.Missing-len(stops), len(stops)
-		r.Worsened = r.Worsened && r.Missing >= minKeys
+		own := slices.DeleteFunc(stops, func(stop Stop) bool { return stop.Reason == Blocked })
+		r.Worsened = r.Worsened && len(own) >= minKeys
+		// Keys that wait or die in steady numbers are not filtered on purpose.
+		r.Steady = r.Steady && len(r.Reasons) > 0 && slices.Contains([]string{Consumed, NoGroup, Filtered}, r.Reasons[0].Reason)
+	}
+	for i := range funnels {
+		funnels[i].chooseHeadline()
 	}
 	return nil
+}
+
+// Repeated returns the sampled keys that have reached a row's step more than once, oldest first.
+func (s *Survey) Repeated(r *Row) (stops []Stop) {
+	for _, p := range s.measure(r.link).passages {
+		if p.repeated {
+			stop := s.stopOf(r.link, p)
+			stop.Reason = Twice
+			stops = append(stops, stop)
+		}
+	}
+	return stops
+}
+
+// History reads the history of a row's link until now, and corrects the row by it. The range alone may show neither how the step
+// used to work, nor whether its keys are still arriving.
+func (s *Survey) History(ctx context.Context, r *Row) (*History, error) {
+	h, err := ReadHistory(ctx, s.source, r.link, s.q.FromMicros, s.q.NowMicros)
+	if err != nil {
+		return nil, err
+	}
+	h.UsualMicros = max(h.UsualMicros, r.UsualMicros)
+	r.pace, r.DelayMicros, r.Steady = h.Pace, h.DelayMicros, h.Habit == PassesSome
+	return h, nil
 }
 
 // Stopped checks every key that entered a row's earlier step in the range, and returns those that have not arrived, oldest first.
@@ -309,61 +324,4 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 		return cmp.Or(cmp.Compare(a.StoredMicros, b.StoredMicros), cmp.Compare(a.Key, b.Key))
 	})
 	return s.explain(ctx, judge, r, stops)
-}
-
-// Sides returns sampled messages for a comparison: those whose keys are missing, and those that have arrived in the same period.
-// Only the missing keys that are among stops are included.
-func (s *Survey) Sides(ctx context.Context, r *Row, stops []Stop) (stopped, others []compare.Consumed, err error) {
-	listed, consumers := map[name]bool{}, map[string]string{}
-	for _, stop := range stops {
-		listed[stop.name], consumers[stop.ID] = true, stop.Consumer
-	}
-	var sides [2][]*seen
-	first, last := int64(0), int64(0)
-	for _, p := range r.missing {
-		if listed[p.key] {
-			sides[0], first, last = append(sides[0], p.seen), cmp.Or(first, p.AppendedMicros), p.AppendedMicros
-		}
-	}
-	var outside []*seen
-	for _, p := range s.measure(r.link).passages {
-		if p.state == reached && first <= p.AppendedMicros && p.AppendedMicros <= last {
-			sides[1] = append(sides[1], p.seen)
-		} else if p.state == reached {
-			outside = append(outside, p.seen)
-		}
-	}
-	if len(sides[1]) < minKeys || len(sides[0])+len(sides[1]) < compare.MinMessages { // too few arrived at that time
-		sides[1] = append(sides[1], outside...)
-	}
-	for i, side := range sides {
-		side = slices.Compact(side)
-		sides[i] = side[max(0, len(side)-compared):]
-	}
-	err = s.readHandlers(ctx, slices.Concat(sides[0], sides[1]))
-	stopped = handledBy(r.Group, sides[0])
-	for i := range stopped { // after a rebalance, the first consumer is not the one that acknowledged it
-		stopped[i].ClientID = cmp.Or(consumers[stopped[i].ID], stopped[i].ClientID)
-	}
-	return stopped, handledBy(r.Group, sides[1]), err
-}
-
-func handledBy(group string, messages []*seen) (all []compare.Consumed) {
-	for _, m := range messages {
-		h := handling{Message: &m.Message}
-		if i := slices.IndexFunc(m.handlers, func(h handling) bool { return h.Group == group }); i >= 0 {
-			h = m.handlers[i]
-		}
-		all = append(all, h)
-	}
-	return all
-}
-
-// Facts returns the attributes of one side of a comparison.
-func Facts(side []compare.Consumed) []compare.Fact {
-	facts := make([]compare.Fact, len(side))
-	for i := range side {
-		facts[i] = compare.FactOf(&side[i], 0)
-	}
-	return compare.Without(facts, compare.Attempts, compare.Topic, compare.Group)
 }

@@ -41,6 +41,17 @@ func (r *Row) Localize(l catalog.Locale) {
 	} else if x != nil {
 		add("shift", "before", r.Shift.Before, "after", r.Shift.After, "at", r.Shift.AtMicros)
 	}
+	if r.Steady {
+		add("usual-note")
+	}
+	if r.Late > 0 {
+		add("late-note", "delay", r.DelayMicros)
+	}
+	if r.Twice > 0 && r.Exact {
+		add("reason.twice", "keys", r.Twice)
+	} else if r.Twice > 0 {
+		add("twice-sampled-note", "keys", r.Twice, "of", r.Keys)
+	}
 	if r.Scheduled > 0 && r.Exact {
 		add("scheduled", "keys", r.Scheduled)
 	}
@@ -78,6 +89,12 @@ func (f *Funnel) Localize(l catalog.Locale) {
 		code = "worsened"
 	}
 	switch {
+	case r.MainReason() == Twice:
+		code = "twice"
+	case r.MainReason() == Underway:
+		code = "late"
+	case r.Steady:
+		code = "usual"
 	case r.Missing > 0 && !r.Exact:
 		code += "-sampled"
 	case len(r.Reasons) == 1 && r.Reasons[0].Reason == Unknown:
@@ -93,5 +110,5 @@ func (f *Funnel) Localize(l catalog.Locale) {
 		code = "complete"
 	}
 	f.Text = Section.Text(l, code, catalog.Values("start", f.Rows[0].Step.String(), "from", r.From.String(), "step", r.Step.String(),
-		"missing", r.Missing, "keys", r.Keys, "share", float64(r.Missing)/float64(max(r.Keys-r.Underway-r.Unknown, 1))))
+		"delay", r.DelayMicros, "arrived", r.Share, "missing", r.Missing, "keys", r.Keys, "share", float64(r.Missing)/float64(max(r.Keys-r.Underway-r.Unknown, 1))))
 }

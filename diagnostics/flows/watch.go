@@ -1,156 +1,247 @@
 package flows
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
-	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // WatchedTime is how far back a Watcher looks.
 const WatchedTime = time.Hour
 
 const (
-	reliable  = 0.97 // the share of keys that a link must have passed on
-	minLoss   = 0.05 // the share that it must have lost since
-	maxBroken = 20
+	maxBroken  = 20
+	maxWatched = 1000 // links that a Watcher describes
 )
 
-// A Watcher reports the links that used to pass on nearly every key, and now lose many. It belongs to one goroutine. Another node can
-// continue with a copy in JSON.
+// A Watcher reports the links that used to pass on nearly every key once, and no longer do. It belongs to one goroutine. Another node
+// can continue with a copy in JSON. Watch replaces the lists instead of changing them.
 type Watcher struct {
-	// Broken has the links of the last result. They are remembered because their good time leaves the watched time first. Watch
-	// replaces the list instead of changing it.
-	Broken []Breakage `json:"broken"`
-	Stale  bool       `json:"stale"` // the last call of Watch has failed
+	// Broken and Repeating have the faults of the last result. They are remembered because their good time leaves the watched time first.
+	Broken    []Breakage `json:"broken"`
+	Repeating []Breakage `json:"repeating"`
+	// Links has the links of the last result whose keys identify single cases.
+	Links         []WatchedLink `json:"links"`
+	CheckedMicros int64         `json:"checkedMicros"` // the time of that result
+	Stale         bool          `json:"stale"`         // the last call of Watch has failed
 }
 
-// A Breakage is a link that loses keys.
+// A WatchedLink is a link as a Watcher has last seen it.
+type WatchedLink struct {
+	Link *Link `json:"link"`
+	Pace
+	Share    float64 `json:"share"`    // as in Row
+	Reliable bool    `json:"reliable"` // nearly every key has arrived, at least for a while
+}
+
+// A Breakage is a link that loses or repeats keys.
 type Breakage struct {
 	Link *Link `json:"link"`
 	findings.BrokenStep
+
+	keys map[string]bool // the texts of the names that are lost
 }
 
-// Findings describes the broken links.
+// Findings describes the faulty links.
 func (w *Watcher) Findings() (all []findings.Finding) {
 	for i := range w.Broken {
-		f := w.Broken[i].Finding()
-		f.Stale = w.Stale
-		all = append(all, f)
+		all = append(all, w.Broken[i].Finding())
+	}
+	for i := range w.Repeating {
+		all = append(all, w.Repeating[i].RepetitionFinding())
+	}
+	for i := range all {
+		all[i].Stale = w.Stale
 	}
 	return all
 }
 
-// Watch brings the broken links up to a time. A link stays broken until its keys have arrived, or are older than WatchedTime.
+// HasFaults reports whether there are findings.
+func (w *Watcher) HasFaults() bool { return len(w.Broken)+len(w.Repeating) > 0 }
+
+// Watch brings the faulty links up to a time. A link stays broken until its keys have arrived, or are older than WatchedTime.
 func (w *Watcher) Watch(ctx context.Context, source Source, judge Judge, now time.Time) error {
 	w.Stale = true
 	q := Query{FromMicros: now.Add(-WatchedTime).UnixMicro(), ToMicros: now.UnixMicro(), NowMicros: now.UnixMicro()}
-	for _, b := range w.Broken {
-		if b.Link.byID() {
-			q.Known = append(q.Known, b.Link)
-		}
+	for _, b := range slices.Concat(w.Broken, w.Repeating) {
+		q.Known = append(q.Known, b.Link)
 	}
 	s, err := Read(ctx, source, q)
 	if err != nil {
 		return err
 	}
-	suspects := slices.Clone(w.Broken)
+	broken, err := s.findBroken(ctx, judge, s.suspects(w.Broken))
+	if err != nil {
+		return err
+	}
+	*w = Watcher{Broken: broken, Repeating: s.findRepeating(s.suspects(w.Repeating)), Links: s.watchedLinks(broken), CheckedMicros: q.NowMicros}
+	return nil
+}
+
+// suspects returns some known faults with their current links, and an empty Breakage for each other link.
+func (s *Survey) suspects(known []Breakage) []Breakage {
+	all := slices.Clone(known)
 	for _, l := range s.Links {
-		known := slices.IndexFunc(suspects, func(b Breakage) bool { return b.Link.From.Topic == l.From.Topic && b.Link.To == l.To })
-		if known >= 0 && l.Group != "" && suspects[known].Link.From == l.From {
-			suspects[known].Link = l
-		} else if known < 0 && l.Group != "" && !l.Reused {
-			suspects = append(suspects, Breakage{Link: l})
+		i := slices.IndexFunc(all, func(b Breakage) bool { return b.Link.From.Topic == l.From.Topic && b.Link.To == l.To })
+		switch {
+		case l.Reused:
+		case i < 0:
+			all = append(all, Breakage{Link: l})
+		case all[i].Link.From == l.From && (l.Group != "" || all[i].Link.Group == ""): // a fault can leave too little evidence of the group
+			all[i].Link = l
 		}
 	}
-	var broken []Breakage
+	return all
+}
+
+func (s *Survey) watchedLinks(broken []Breakage) (all []WatchedLink) {
+	for _, b := range s.suspects(broken) {
+		r := s.RowOf(b.Link)
+		all = append(all, WatchedLink{Link: b.Link, Pace: s.measure(b.Link).Pace, Share: r.Share, Reliable: r.IsReliable() || b.SinceMicros > 0})
+	}
+	return all[:min(len(all), maxWatched)]
+}
+
+// findBroken returns the suspects that have lost keys, with each loss only once.
+func (s *Survey) findBroken(ctx context.Context, judge Judge, suspects []Breakage) (broken []Breakage, err error) {
 	for _, b := range suspects {
-		isReported := func(other Breakage) bool {
+		isOtherBranch := func(other Breakage) bool {
 			return other.Link.From == b.Link.From && slices.Contains(other.Link.Alternatives, b.Link.To)
 		}
-		if slices.ContainsFunc(broken, isReported) { // a key that takes neither branch is missing from both
+		if len(broken) == maxBroken || slices.ContainsFunc(broken, isOtherBranch) { // a key that takes neither branch is missing from both
 			continue
 		}
 		isBroken, err := s.examine(ctx, judge, &b)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if isBroken && len(broken) < maxBroken {
+		if isBroken && !slices.ContainsFunc(broken, b.isOtherInputOf) {
 			broken = append(broken, b)
 		}
 	}
-	w.Broken, w.Stale = broken, false
-	return nil
+	return broken, nil
+}
+
+// isOtherInputOf reports whether two breakages are the same loss of a step that waits for both of their earlier steps.
+func (b *Breakage) isOtherInputOf(other Breakage) bool {
+	shared := 0
+	for key := range b.keys {
+		shared += order(other.keys[key])
+	}
+	return b.To == other.To && 2*shared > len(b.keys)
+}
+
+// findRepeating returns the suspects that used to send one message for each key, and now send more.
+func (s *Survey) findRepeating(suspects []Breakage) (all []Breakage) {
+	for _, b := range suspects {
+		arrived := s.measure(b.Link).arrived()
+		if b.SinceMicros == 0 {
+			x, ok := breakOf(arrived, passage.isRepeated)
+			if !ok {
+				continue
+			}
+			b.begin(x, s.q.NowMicros)
+		}
+		arrived = slices.DeleteFunc(arrived, func(p passage) bool { return p.AppendedMicros < b.SinceMicros })
+		if repeated := untilLast(arrived, passage.isRepeated); len(repeated) > 0 {
+			b.describe(s, len(arrived), countOf(arrived, passage.isRepeated), repeated[len(repeated)-1].AppendedMicros)
+			if !b.hasFaded(s) {
+				all = append(all, b)
+			}
+		}
+	}
+	// A join repeats its message if either of its inputs does, and each of its links shows that.
+	var earliest []Breakage
+	for _, b := range all {
+		isInput := func(other Breakage) bool {
+			return other.To != b.To && slices.ContainsFunc(s.Links, func(l *Link) bool { return l.From == other.To && l.To == b.To })
+		}
+		isSame := func(other Breakage) bool { return other.To == b.To }
+		if len(earliest) < maxBroken && !slices.ContainsFunc(all, isInput) && !slices.ContainsFunc(earliest, isSame) {
+			earliest = append(earliest, b)
+		}
+	}
+	return earliest
+}
+
+func (b *Breakage) begin(x shift, nowMicros int64) {
+	b.SinceMicros, b.DetectedMicros, b.Before = x.atMicros, nowMicros, 1-float64(x.missedBefore)/float64(x.before)
+}
+
+// describe sets the link's names, and how many of the keys since the fault's start have it.
+func (b *Breakage) describe(s *Survey, keys, faulty int, lastMicros int64) {
+	l := b.Link
+	b.From, b.To, b.Group, b.Candidates, b.Fields, b.NextFields = l.From, l.To, l.Group, l.Candidates, l.Fields, l.NextFields
+	b.Exact, b.Keys, b.Lost = s.isExact(s.measure(l)), keys, faulty
+	b.CountedMicros, b.LastMicros = max(b.SinceMicros, s.q.FromMicros), lastMicros
+}
+
+// hasFaded reports whether a fault's start has left the watched time, and what remains of it is normal.
+func (b *Breakage) hasFaded(s *Survey) bool {
+	return b.SinceMicros < s.q.FromMicros && float64(b.Lost) < minLoss*float64(b.Keys)
 }
 
 // examine brings a breakage up to date, and reports whether its link has lost keys. One without a start is only suspected.
 func (s *Survey) examine(ctx context.Context, judge Judge, b *Breakage) (bool, error) {
-	passages, isKnown := s.judged(s.measure(b.Link)), b.SinceMicros > 0
-	if _, ok := breakOf(passages); !ok && !isKnown {
+	m := s.measure(b.Link)
+	passages, isKnown := s.judged(m), b.SinceMicros > 0
+	if _, ok := breakOf(passages, passage.isMissing); !ok && !isKnown {
 		return false, nil
 	}
 	r := s.RowOf(b.Link)
+	r.Steady = false // once its good time has left the range, a broken link looks like a filter
 	stops, err := s.explainSampled(ctx, judge, &r)
 	if err != nil {
 		return false, err
 	}
-	// A key that the group has yet to handle is late, which other findings report.
-	stops = slices.DeleteFunc(stops, func(stop Stop) bool { return stop.Reason != Consumed && stop.Reason != Dead })
-	lost := map[name]bool{}
+	stops = slices.DeleteFunc(stops, func(stop Stop) bool { return !s.isLostHere(&stop) })
+	b.keys = map[string]bool{}
 	for _, stop := range stops {
-		lost[stop.name] = true
+		b.keys[stop.name.text] = true
 	}
-	passages = slices.DeleteFunc(passages, func(p passage) bool { return p.state == missing && !lost[p.key] })
+	passages = slices.DeleteFunc(passages, func(p passage) bool { return p.state == missing && !b.keys[p.key.text] })
 	if !isKnown {
-		x, ok := breakOf(passages)
+		x, ok := breakOf(passages, passage.isMissing)
 		if !ok {
 			return false, nil
 		}
-		b.SinceMicros, b.DetectedMicros, b.Before = x.atMicros, s.q.NowMicros, 1-float64(x.missedBefore)/float64(x.before)
+		b.begin(x, s.q.NowMicros)
 	}
 	stops = slices.DeleteFunc(stops, func(stop Stop) bool { return stop.StoredMicros < b.SinceMicros })
 	if len(stops) == 0 {
 		return false, nil
 	}
-	b.From, b.To, b.Group, b.Exact = b.Link.From, b.Link.To, b.Link.Group, r.Exact
-	b.Fields, b.NextFields = b.Link.Fields, b.Link.NextFields
-	b.CountedMicros, b.LastMicros = max(b.SinceMicros, s.q.FromMicros), stops[len(stops)-1].StoredMicros
-	b.Lost, b.Dead, b.Keys = len(stops), 0, 0
-	for _, stop := range stops {
-		b.Dead += order(stop.Reason == Dead)
-	}
-	for _, p := range passages {
-		b.Keys += order(p.AppendedMicros >= b.SinceMicros)
-	}
-	if startIsPast := b.SinceMicros < s.q.FromMicros; startIsPast && float64(b.Lost) < minLoss*float64(b.Keys) { // the remaining loss is normal
+	keys := countOf(passages, func(p passage) bool { return p.AppendedMicros >= b.SinceMicros })
+	b.describe(s, keys, len(stops), stops[len(stops)-1].StoredMicros)
+	if b.hasFaded(s) {
 		return false, nil
 	}
+	h := History{Pace: m.Pace, nowMicros: s.q.NowMicros}
+	h.noteOrder(m.passages, s.deliveredOnce(b.Link, m.passages))
+	b.Held, b.Dead, b.DeadIn, b.Blocked, b.Awaits = h.Repair(stops).Held, 0, "", 0, ""
+	for _, stop := range stops {
+		switch stop.Reason {
+		case Dead:
+			b.Dead, b.DeadIn = b.Dead+1, stop.Group
+		case Blocked:
+			b.Blocked, b.Awaits = b.Blocked+1, cmp.Or(b.Awaits, stop.Awaits)
+		}
+	}
 	stopped, others, err := s.Sides(ctx, &r, stops)
-	b.Attribute, b.Value = culprit(compare.Rank(Facts(stopped), Facts(others)))
+	b.Attribute, b.Value = culprit(stopped, others)
 	return true, err
 }
 
-// breakOf returns the shift at which a reliable link started to lose keys. A later recovery does not hide it.
-func breakOf(passages []passage) (shift, bool) {
-	last := len(passages)
-	for last > 0 && passages[last-1].state != missing {
-		last--
+// isLostHere reports whether a stop counts against its own link. A key that the group has yet to handle is late, which other findings
+// report. One that awaits another step counts against the link that leads there, if there is one.
+func (s *Survey) isLostHere(stop *Stop) bool {
+	if stop.Reason == Blocked {
+		awaited := trail.ParseFlowStep(stop.Awaits)
+		return !slices.ContainsFunc(s.Links, func(l *Link) bool { return l.To == awaited && !l.Reused })
 	}
-	x, ok := shiftOf(passages[:last])
-	wasReliable := float64(x.missedBefore) <= (1-reliable)*float64(x.before)
-	return x, ok && wasReliable && x.missedAfter >= minKeys && float64(x.missedAfter) >= minLoss*float64(x.after)
-}
-
-// culprit returns what nearly all stopped messages have in common. It leaves out tags and keys, which not every reader of a finding may see.
-func culprit(r compare.Result) (attribute, value string) {
-	for _, wanted := range []string{compare.Client, compare.ClientVersion, compare.Producer} {
-		for _, f := range r.Findings {
-			if f.Attribute == wanted && float64(f.Chosen) >= mostly*float64(f.ChosenOf) {
-				return f.Attribute, f.Value
-			}
-		}
-	}
-	return "", ""
+	return stop.claimsAbsence() || stop.Reason == Dead
 }

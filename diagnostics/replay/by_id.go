@@ -44,7 +44,7 @@ func (s *Sources) selectByID(ctx context.Context, p *Plan) error {
 	var matches []idmatch.Match
 	seen := map[cursor]bool{}
 	for _, field := range fields { // a message counts for its best field
-		found, err := s.selectStored(ctx, j, sel, field)
+		found, err := s.selectStored(ctx, j, sel, field, nil)
 		if err != nil {
 			return err
 		}

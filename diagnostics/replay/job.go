@@ -55,6 +55,14 @@ func (c cursor) compare(d cursor) int {
 // Active reports whether the job is trying or running.
 func (j *Job) Active() bool { return j.State == Trying || j.State == Running }
 
+// startedMicros returns when the job was started, or 0 for a plan. It rounds up, so that it does not precede the selection's end.
+func (j *Job) startedMicros() int64 {
+	if j.StartedAt == 0 {
+		return 0
+	}
+	return (j.StartedAt + 1) * 1000
+}
+
 // An InvalidError reports a request that cannot succeed as it is.
 type InvalidError struct{ Text string }
 

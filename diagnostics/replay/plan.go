@@ -11,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/diagnostics/review"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
@@ -103,6 +104,11 @@ func (s *Sources) Plan(ctx context.Context, g *inspect.Group, r Request, mayRead
 	}
 	if err := s.selectByID(ctx, p); err != nil {
 		return nil, err
+	}
+	if sel.By == SelectUnfollowed && len(p.Messages) > 0 {
+		if p.history, err = s.history(ctx, j); err != nil {
+			return nil, err
+		}
 	}
 	j.Selected, j.Incomplete = int64(len(p.Messages)), p.Incomplete
 	p.warn(g)
@@ -296,8 +302,12 @@ func (p *Plan) warn(g *inspect.Group) {
 		slices.ContainsFunc(g.Queues, func(q inspect.GroupQueue) bool {
 			return q.InFlight > 0 && slices.Contains(j.Topics, q.Topic) && (len(sel.Consumers) == 0 || slices.Contains(sel.Consumers, q.Client))
 		}))
-	add(WarnStillStopping, sel.By == SelectUnfollowed && len(p.Messages) > 0 &&
-		time.Since(time.UnixMicro(p.Messages[len(p.Messages)-1].AppendedMicros)) < 2*trail.UsualLag)
+	if h, now := p.history, time.Now().UnixMicro(); h != nil {
+		stopped := slices.DeleteFunc(slices.Clone(p.Messages), func(m trail.Message) bool { return h.IsUnderway(m.AppendedMicros, now) })
+		add(WarnStillStopping, len(stopped) > 0 && now-stopped[len(stopped)-1].AppendedMicros < 2*trail.UsualLag.Microseconds())
+		add(WarnMayBeHeld, slices.ContainsFunc(stopped, func(m trail.Message) bool { return h.MayBeHeld(m.Broker, m.QueueID, m.AppendedMicros) }))
+		add(WarnUsualShare, h.Habit != flows.PassesAll)
+	}
 	add(WarnOffline, !g.Online)
 	add(WarnPaused, len(g.Pauses) > 0)
 	add(WarnFiltersDiffer, len(j.Subscriptions) > len(slices.CompactFunc(slices.Clone(j.Subscriptions),

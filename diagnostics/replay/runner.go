@@ -19,6 +19,7 @@ const (
 	pollInterval     = 500 * time.Millisecond // between checks for new jobs
 	retryInterval    = time.Second            // after a failed step
 	maxTrialInterval = 15 * time.Second       // between checks of a trial, which can last for hours
+	underwayInterval = 2 * time.Second        // between checks of keys that may still arrive
 	saveInterval     = 2 * time.Second
 	batchesPerSec    = 10
 )
@@ -71,6 +72,7 @@ type work struct {
 	saved         time.Time
 	unsaved       bool
 	trialInterval time.Duration
+	keys          rechecker
 }
 
 func (w *work) run(ctx context.Context) {
@@ -83,7 +85,12 @@ func (w *work) run(ctx context.Context) {
 		pause, err := w.step(ctx)
 		if _, permanent := errors.AsType[*InvalidError](err); permanent {
 			err = w.end(ctx, Stopped, CauseFailed, err.Error())
-		} else if err == nil && (stored.Cause == CauseRetrying || w.unsaved && time.Since(w.saved) >= saveInterval) {
+		} else if errors.Is(err, errUnderway) {
+			pause, err = underwayInterval, nil
+			if stored.Cause != CauseUnderway || w.unsaved {
+				err = w.save(ctx, func(j *Job) { j.Cause, j.Detail = CauseUnderway, "" })
+			}
+		} else if err == nil && (stored.Cause != "" || w.unsaved && time.Since(w.saved) >= saveInterval) {
 			err = w.save(ctx, func(j *Job) { j.Cause, j.Detail = "", "" })
 		}
 		if err != nil && ctx.Err() == nil {
@@ -100,7 +107,10 @@ func (w *work) run(ctx context.Context) {
 	}
 }
 
-var errBehind = errors.New("waiting for the trail to reach the end of the time range")
+var (
+	errBehind   = errors.New("waiting for the trail to reach the end of the time range")
+	errUnderway = errors.New("the key of the next message may still arrive")
+)
 
 // step does the next piece of work, and returns how long to wait before the following one.
 func (w *work) step(ctx context.Context) (time.Duration, error) {
@@ -115,7 +125,10 @@ func (w *work) step(ctx context.Context) (time.Duration, error) {
 			return 0, errBehind
 		}
 		w.remaining = slices.DeleteFunc(all.Messages, func(m trail.Message) bool { return cursorOf(&m).compare(j.Handled) <= 0 })
-		j.Selected, j.Incomplete = j.Counts.Sum()+int64(len(w.remaining)), all.Incomplete
+		selected := j.Counts.Sum() + int64(len(w.remaining))
+		// The messages that have left the selection may have been delivered after the progress was last saved.
+		hasShrunk := j.Counts.Sum() > 0 && (selected < j.Selected || j.Incomplete)
+		j.Selected, j.Incomplete = selected, all.Incomplete || hasShrunk
 		w.selected, w.unsaved = true, true
 		return 0, nil
 	case j.State == Trying && j.TrialID != "":
@@ -128,19 +141,35 @@ func (w *work) step(ctx context.Context) (time.Duration, error) {
 		return 0, w.startTrial(ctx)
 	}
 	began := time.Now()
-	stored, err := w.deliver(min(len(w.remaining), inspect.MaxReplayBatch, max(1, j.Request.Rate/batchesPerSec)))
+	stored, err := w.deliver(ctx, min(len(w.remaining), inspect.MaxReplayBatch, max(1, j.Request.Rate/batchesPerSec)))
 	return time.Duration(stored)*time.Second/time.Duration(j.Request.Rate) - time.Since(began), err
 }
 
 // deliver handles the next n messages, and returns how many of them were stored for the group.
-func (w *work) deliver(n int) (stored int64, err error) {
-	outcomes, err := w.Send(&w.job, w.remaining[:n], false)
+func (w *work) deliver(ctx context.Context, n int) (stored int64, err error) {
+	outcomes, err := w.sendNext(ctx, n, false)
 	if err != nil {
 		return 0, err
 	}
 	before := w.job.Counts.Replayed
 	w.advance(outcomes)
 	return w.job.Counts.Replayed - before, nil
+}
+
+// sendNext returns the outcomes of up to n next messages. It ends before the first one whose key may still arrive.
+func (w *work) sendNext(ctx context.Context, n int, dryRun bool) ([]string, error) {
+	c, err := w.keys.ensure(ctx, &w.Sources, &w.job, w.remaining)
+	if err != nil {
+		return nil, err
+	}
+	next := w.remaining[:n]
+	if i := slices.IndexFunc(next, func(m trail.Message) bool { return c.outcome(&m) == Underway }); i >= 0 {
+		next = next[:i]
+	}
+	if len(next) == 0 {
+		return nil, errUnderway
+	}
+	return w.send(&w.job, next, c, dryRun)
 }
 
 // advance counts the outcomes of the next messages, and removes those messages.
@@ -153,7 +182,7 @@ func (w *work) advance(outcomes []string) {
 
 // startTrial passes over the messages that cannot be replayed, and delivers the first that can.
 func (w *work) startTrial(ctx context.Context) error {
-	outcomes, err := w.Send(&w.job, w.remaining[:min(len(w.remaining), inspect.MaxReplayBatch)], true)
+	outcomes, err := w.sendNext(ctx, min(len(w.remaining), inspect.MaxReplayBatch), true)
 	if err != nil {
 		return err
 	}
@@ -164,7 +193,7 @@ func (w *work) startTrial(ctx context.Context) error {
 	}
 	w.advance(outcomes[:first])
 	id := w.remaining[0].ID
-	if stored, err := w.deliver(1); stored == 0 {
+	if stored, err := w.deliver(ctx, 1); stored == 0 {
 		return err
 	}
 	w.job.TrialID = id

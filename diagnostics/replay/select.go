@@ -9,6 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/diagnostics/review"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -25,13 +26,15 @@ type Selected struct {
 	Coverage trail.Coverage
 	// Incomplete reports that evidence is lost, and Behind that it has not reached the trail yet.
 	Incomplete, Behind bool
+
+	history *flows.History // of the step that a plan repairs
 }
 
 // Select returns all messages of a job, including those that it has already handled. The ID of a send that
 // deduplication dropped selects its original.
 func (s *Sources) Select(ctx context.Context, j *Job) (Selected, error) {
 	sel := j.Request.Selection
-	out, err := s.selectStored(ctx, j, &sel, "")
+	out, err := s.selectStored(ctx, j, &sel, "", nil)
 	missing := out.lacks(sel.IDs)
 	if sel.ID != "" && len(out.Messages) == 0 {
 		missing = append(missing, sel.ID)
@@ -45,7 +48,7 @@ func (s *Sources) Select(ctx context.Context, j *Job) (Selected, error) {
 		for i, id := range sel.IDs {
 			sel.IDs[i] = cmp.Or(originals[id], id)
 		}
-		out, err = s.selectStored(ctx, j, &sel, "")
+		out, err = s.selectStored(ctx, j, &sel, "", nil)
 	}
 	if missing = out.lacks(sel.IDs); err == nil && len(missing) > 0 {
 		err = invalid("the trail has no message %.100q in %s that matches the selection",
@@ -61,12 +64,13 @@ func (s *Selected) lacks(ids []string) []string {
 	})
 }
 
-// selectStored searches the key of sel in a field of the business IDs or, if that is empty, among the keys.
-func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, field string) (Selected, error) {
+// selectStored searches the key of sel in a field of the business IDs or, if that is empty, among the keys. A selection of
+// stopped keys is made as of the job's start, if it has one, and only among some message IDs, unless among is nil.
+func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, field string, among []string) (Selected, error) {
 	// Read the coverage first. Rows that are shipped after the query has run must not count as evidence for it.
 	evidenceTo := sel.ToMicros
 	if sel.By == SelectUnfollowed { // a follow-up can be in any later gap
-		evidenceTo = max(evidenceTo, time.Now().Add(-trail.UsualLag).UnixMicro())
+		evidenceTo = max(evidenceTo, cmp.Or(j.startedMicros(), time.Now().Add(-trail.UsualLag).UnixMicro()))
 	}
 	out := Selected{Coverage: s.Trail.Coverage(ctx, sel.FromMicros, evidenceTo)}
 	need := trail.Need{Source: trail.SourceLog, FromMicros: max(sel.FromMicros, out.Coverage.FromMicros), ToMicros: evidenceTo}
@@ -93,14 +97,23 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 			chunks[0] = append(chunks[0], parse.Spellings(id)...)
 		}
 	case SelectUnfollowed:
-		q.StoredToMicros, q.Query.ToMicros = sel.ToMicros, time.Now().UnixMicro()
+		q.StoredToMicros, q.Query.ToMicros = sel.ToMicros, cmp.Or(j.startedMicros(), time.Now().UnixMicro())
+		f := sel.followUp()
+		f.UntilMicros = j.startedMicros()
 		if !sel.FollowsIDs() {
-			q.Unfollowed = new(sel.followUp())
+			q.Unfollowed = &f
+			if among != nil {
+				chunks = slices.Collect(slices.Chunk(among, idsPerQuery))
+			}
 			break
 		}
-		ids, complete, err := s.unfollowedByID(ctx, sel)
+		ids, complete, err := s.unfollowedByID(ctx, sel, f)
 		if err != nil {
 			return out, err
+		}
+		if among != nil {
+			among = slices.Sorted(slices.Values(among))
+			ids = slices.DeleteFunc(ids, func(id string) bool { _, found := slices.BinarySearch(among, id); return !found })
 		}
 		chunks, out.Incomplete = slices.Collect(slices.Chunk(ids, idsPerQuery)), !complete
 	case SelectEffect:
@@ -179,16 +192,15 @@ func (s *Sources) affected(ctx context.Context, j *Job) (ids []string, complete 
 	return slices.Compact(ids), r.Complete, cmp.Or(err, ctx.Err())
 }
 
-// Send passes some of a job's messages to their broker groups, and returns the outcome of each. It takes at most
-// inspect.MaxReplayBatch messages.
-func (s *Sources) Send(j *Job, messages []trail.Message, dryRun bool) ([]string, error) {
+// sendToBrokers passes some of a job's messages to their broker groups, and returns the outcome of each.
+func (s *Sources) sendToBrokers(j *Job, messages []trail.Message, dryRun bool) ([]string, error) {
 	byBroker := map[string][]int{}
 	for i := range messages {
 		byBroker[messages[i].Broker] = append(byBroker[messages[i].Broker], i)
 	}
 	outcomes := make([]string, len(messages))
 	for name, indexes := range byBroker {
-		b := inspect.ReplayBatch{Replay: j.ID, Group: j.Group, By: j.By, Again: j.Request.Again, DryRun: dryRun,
+		b := inspect.ReplayBatch{Replay: j.ID, Group: j.Group, By: j.By, StartedAt: j.StartedAt, Again: j.Request.Again, DryRun: dryRun,
 			Subscriptions: j.Subscriptions, Acknowledged: j.Request.Selection.byAcknowledgment()}
 		for _, i := range indexes {
 			m := &messages[i]
@@ -209,9 +221,13 @@ func (s *Sources) Send(j *Job, messages []trail.Message, dryRun bool) ([]string,
 }
 
 // Check calls visit with each message and its current outcome, and with its selected copy, without changing anything. It stops when ctx ends.
-func (s *Sources) Check(ctx context.Context, j *Job, all []trail.Message, visit func(Message, *trail.Message) error) error {
-	for messages := range slices.Chunk(all, inspect.MaxReplayBatch) {
-		outcomes, err := s.Send(j, messages, true)
+func (s *Sources) Check(ctx context.Context, j *Job, all *Selected, visit func(Message, *trail.Message) error) error {
+	c, err := s.recheckAll(ctx, j, all)
+	if err != nil {
+		return err
+	}
+	for messages := range slices.Chunk(all.Messages, inspect.MaxReplayBatch) {
+		outcomes, err := s.send(j, messages, c, true)
 		if err != nil {
 			return err
 		}
@@ -243,6 +259,10 @@ func Count(c *Counts, outcome string) int64 {
 		n = &c.Filtered
 	case inspect.ReplayPending:
 		n = &c.Pending
+	case Arrived:
+		n = &c.Arrived
+	case Underway:
+		n = &c.Underway
 	}
 	*n++
 	return *n

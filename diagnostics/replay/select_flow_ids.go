@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -26,13 +27,13 @@ func (s *Selection) followUp() trail.FollowUp {
 
 // unfollowedByID returns the IDs of the messages of which no business ID has reached the next step. It leaves out the messages that
 // are not indexed, and those whose follow-up may not be. complete is false if there may be any.
-func (s *Sources) unfollowedByID(ctx context.Context, sel *Selection) (ids []string, complete bool, err error) {
+func (s *Sources) unfollowedByID(ctx context.Context, sel *Selection, f trail.FollowUp) (ids []string, complete bool, err error) {
 	if s.Trail.IDHasher() == nil {
 		return nil, false, invalid("this node does not index business IDs, so it cannot tell which of them have reached the next step")
 	}
-	q := trail.UnfollowedQuery{Step: trail.FlowStep{Topic: sel.Topic, Tag: sel.Tag}, FollowUp: sel.followUp(), Wholly: true,
+	q := trail.UnfollowedQuery{Step: trail.FlowStep{Topic: sel.Topic, Tag: sel.Tag}, FollowUp: f, Wholly: true,
 		FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}
-	since := flows.Period{FromMicros: sel.FromMicros, ToMicros: math.MaxInt64}
+	since := flows.Period{FromMicros: sel.FromMicros, ToMicros: cmp.Or(f.UntilMicros, math.MaxInt64)}
 	withLead := flows.Period{FromMicros: sel.FromMicros - trail.FollowUpLead.Microseconds(), ToMicros: math.MaxInt64}
 	if q.FollowUp, _, err = flows.WithIndexedNames(ctx, s.Trail, q.Step, q.FollowUp, withLead); err != nil {
 		return nil, false, selectionError(sel, err)

@@ -33,7 +33,7 @@ func TestAnIDThatMayHaveArrivedIsNotReplayed(t *testing.T) {
 	sel := Selection{Topic: "orders", Next: []string{"bookings"}, IDField: "orderSn", NextIDField: "order_no"}
 	for booked, want := range map[int64][]string{5: {"newer", "older"}, 20: {"newer"}, 40: nil} {
 		s := Sources{Trail: unindexedTrail{bookedMicros: booked}}
-		if got, complete, err := s.unfollowedByID(t.Context(), &sel); !slices.Equal(got, want) || complete || (err != nil) != (want == nil) {
+		if got, complete, err := s.unfollowedByID(t.Context(), &sel, sel.followUp()); !slices.Equal(got, want) || complete || (err != nil) != (want == nil) {
 			t.Errorf("with an unindexed booking at %d: got %q, want %q: %v", booked, got, want, err)
 		}
 	}

@@ -63,17 +63,20 @@ type Request struct {
 
 // Counts counts the messages of a replay by outcome.
 type Counts struct {
-	Replayed int64 `json:"replayed"` // stored again for the group; in a preview, would be
-	Already  int64 `json:"already"`  // skipped, because an earlier replay or resend delivered them
-	Missing  int64 `json:"missing"`  // skipped, because they are no longer stored
-	Filtered int64 `json:"filtered"` // skipped, because the group's subscription excludes them
-	Pending  int64 `json:"pending"`  // skipped, because the group has not consumed them yet and will receive them anyway
-	Rejected int64 `json:"rejected"` // skipped, because their properties leave no space for those of a replay
+	Replayed int64 `json:"replayed"`          // stored again for the group; in a preview, would be
+	Already  int64 `json:"already"`           // skipped, because an earlier replay or resend delivered them
+	Missing  int64 `json:"missing"`           // skipped, because they are no longer stored
+	Filtered int64 `json:"filtered"`          // skipped, because the group's subscription excludes them
+	Pending  int64 `json:"pending"`           // skipped, because the group has not consumed them yet and will receive them anyway
+	Rejected int64 `json:"rejected"`          // skipped, because their properties leave no space for those of a replay
+	Arrived  int64 `json:"arrived,omitempty"` // skipped, because their keys have reached the next step in the meantime, or may have
+	// Only in a preview: their keys may still arrive. The replay waits for those, and delivers only the ones that then do not.
+	Underway int64 `json:"underway,omitempty"`
 }
 
 // Sum returns the number of messages that c counts.
 func (c *Counts) Sum() int64 {
-	return c.Replayed + c.Already + c.Missing + c.Filtered + c.Pending + c.Rejected
+	return c.Replayed + c.Already + c.Missing + c.Filtered + c.Pending + c.Rejected + c.Arrived + c.Underway
 }
 
 // Message is one selected message.
@@ -83,7 +86,7 @@ type Message struct {
 	Keys     []string `json:"keys"`     // message keys
 	Tag      string   `json:"tag"`      // message tag
 	AtMicros int64    `json:"atMicros"` // store time of the selected copy, in Unix microseconds
-	Outcome  string   `json:"outcome"`  // ready, replayed, already, missing, filtered, pending or rejected
+	Outcome  string   `json:"outcome"`  // ready, replayed, already, missing, filtered, pending, rejected, arrived or underway
 	// For a message without keys, the business ID that suggests its order.
 	BusinessID *trail.BusinessID `json:"businessId,omitempty"`
 }
@@ -94,6 +97,8 @@ const (
 	WarnPaused         = "paused"         // the group, or a part of it, is paused
 	WarnStillOnline    = "still-online"   // one of the selected consumers is online
 	WarnStillStopping  = "still-stopping" // keys of the flow have stopped until just now
+	WarnMayBeHeld      = "may-be-held"    // keys of the flow may be waiting inside the application, and would then be handled twice
+	WarnUsualShare     = "usual-share"    // the step has never passed on nearly all keys, so some have probably stopped on purpose
 	WarnUnindexedStep  = "unindexed-step" // messages of the flow are left out, because their business IDs or those of the next step are not indexed
 	WarnUnacknowledged = "unacknowledged" // selected consumers hold messages that they have not acknowledged yet
 	WarnFiltersDiffer  = "filters-differ" // the group had several subscriptions to one topic
@@ -114,6 +119,7 @@ const (
 	CauseUser        = "user"         // a user stopped it
 	CauseTrialFailed = "trial-failed" // the group failed to consume the first message
 	CauseFailed      = "failed"       // it cannot continue
+	CauseUnderway    = "underway"     // the keys of the next messages may still arrive
 	CauseRetrying    = "retrying"     // a step has failed and is being repeated
 )
 
@@ -128,12 +134,12 @@ type Replay struct {
 	UpdatedAt int64    `json:"updatedAt"` // when its state or progress last changed, Unix ms
 	// trying (waiting for the group to consume the first message), running, stopped or done
 	State string `json:"state"`
-	// why it has stopped or makes no progress: user, trial-failed, failed or retrying
+	// why it has stopped or makes no progress: user, trial-failed, failed, underway or retrying
 	Cause    string `json:"cause,omitempty"`
 	Detail   string `json:"detail,omitempty"`  // the user who stopped it, or the error
 	TrialID  string `json:"trialId,omitempty"` // ID of the message that was delivered first, as a trial
 	Selected int64  `json:"selected"`          // number of selected messages
 	Counts   Counts `json:"counts"`            // outcomes so far
-	// whether the trail had gaps in the range, so that the selection may miss messages
+	// whether the trail had gaps in the range, so that the selection or the counts may miss messages
 	Incomplete bool `json:"incomplete"`
 }

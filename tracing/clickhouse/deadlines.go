@@ -123,10 +123,7 @@ func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64,
 	if missed = missed[max(0, len(missed)-q.Examples):]; err == nil && len(missed) > 0 {
 		m.Examples, err = s.byIDHash(ctx, originals, missed)
 	}
-	if exceededLimit(err) {
-		err = fmt.Errorf("%w: %w", trail.ErrTooLarge, err)
-	}
-	return m, err
+	return m, asLimitError(err)
 }
 
 // originalsOf returns the scan for the messages that q selects.
@@ -167,9 +164,14 @@ func (s *Reader) Settles(ctx context.Context, topic, group string, from, to int6
 	return found, err
 }
 
-// exceededLimit reports whether a query failed because it exceeded one of its limits.
-func exceededLimit(err error) bool {
-	var e *clickhouse.Exception
-	return errors.As(err, &e) &&
-		slices.Contains([]int32{codeTimeout, codeMemory, codeTooManyRows, codeTooManyBytes}, e.Code)
+// asLimitError marks the error of a query that exceeded one of its limits, and returns any other error unchanged.
+func asLimitError(err error) error {
+	e, ok := errors.AsType[*clickhouse.Exception](err)
+	switch {
+	case ok && e.Code == codeTimeout:
+		return fmt.Errorf("%w: %s", trail.ErrTimedOut, reason(err))
+	case ok && slices.Contains([]int32{codeMemory, codeTooManyRows, codeTooManyBytes}, e.Code):
+		return fmt.Errorf("%w: %s", trail.ErrTooLarge, reason(err))
+	}
+	return err
 }

@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
+	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -68,6 +70,13 @@ func (s *Reader) Handlings(ctx context.Context, messages []trail.Message) (out t
 	return out, err
 }
 
+// Redeliveries implements trail.Flows.
+func (s *Reader) Redeliveries(ctx context.Context, from, to int64, topics []string, visit func(*trail.Message)) error {
+	var m trail.Message
+	copies := messageRows.between(from, to, col.Topic.HasPrefix(trail.RetryPrefix), col.OriginTopic.In(topics...))
+	return s.each(ctx, copies.streamed(), func() { visit(&m) }, col.ID.To(&m.ID), col.Topic.To(&m.Topic), col.PopGroup.To(&m.PopGroup))
+}
+
 // expectedKeys returns the SQL for the list of a message's keys that a follow-up applies to.
 func expectedKeys(f *trail.FollowUp) string {
 	switch {
@@ -94,7 +103,7 @@ func followUpRows(f *trail.FollowUp, from int64) scan {
 	for _, step := range f.In {
 		sent = append(sent, expr.And(sentTo(step.Topic), col.Tag.IsIfSet(step.Tag)))
 	}
-	return messageRows.since(from-trail.FollowUpLead.Microseconds(), expr.Or(sent...))
+	return messageRows.between(from-trail.FollowUpLead.Microseconds(), cmp.Or(f.UntilMicros, recent.Never), expr.Or(sent...))
 }
 
 // followUpTest returns the SQL for a message's expected keys k that pass a test, and for the condition that a key has a
@@ -114,12 +123,10 @@ func (s *Reader) withoutFollowUp(ctx context.Context, sel *trail.Selection) (str
 	example := messageRows.since(from-trail.FollowUpLead.Microseconds(), col.Topic.In(sel.Topics...), expr.OnServer(followed))
 	found := false
 	err := s.each(ctx, example.first(1, order{}), func() { found = true }, col.Appended.To(new(int64)))
-	if exceededLimit(err) {
-		err = fmt.Errorf("%w: %w", trail.ErrTooLarge, err)
-	} else if err == nil && !found {
+	if err == nil && !found {
 		err = trail.ErrNeverFollowed
 	}
-	return fmt.Sprintf("notEmpty(%s) AND NOT %s", keys, followed), err
+	return fmt.Sprintf("notEmpty(%s) AND NOT %s", keys, followed), asLimitError(err)
 }
 
 // Unfollowed implements trail.Flows.
@@ -142,8 +149,5 @@ func (s *Reader) Unfollowed(ctx context.Context, q trail.UnfollowedQuery, visit 
 	s = s.onlyStored()
 	var m trail.Message
 	err := s.read(ctx, stopped.streamed(), func() error { return visit(&m) }, flowFields(&m, expr.Texts(keys))...)
-	if exceededLimit(err) {
-		err = fmt.Errorf("%w: %w", trail.ErrTooLarge, err)
-	}
-	return err
+	return asLimitError(err)
 }

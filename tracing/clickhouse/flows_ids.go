@@ -46,10 +46,7 @@ func (s *Reader) streamWithIDs(ctx context.Context, q scan, fields func(*trail.M
 		s.markHiddenKeys(&m)
 		return visit(&m)
 	}, append(fields(&m), stored.outputs()...)...)
-	if exceededLimit(err) {
-		err = fmt.Errorf("%w: %w", trail.ErrTooLarge, err)
-	}
-	return err
+	return asLimitError(err)
 }
 
 // markHiddenKeys marks the IDs of a message as incomplete if its keys are masked, because an ID that equals a key is not stored.

@@ -245,6 +245,11 @@ func everydayQuestions(ctx context.Context, s *Reader, from, to int64) map[strin
 			})
 			return counts, err
 		},
+		"redeliveries": func() (any, error) {
+			copies := map[string]int{}
+			err := s.Redeliveries(ctx, from, to, []string{"orders"}, func(m *trail.Message) { copies[m.ID+" "+m.Owner()]++ })
+			return copies, err
+		},
 		"shapes of IDs": func() (any, error) {
 			sums := map[string][2]int64{}
 			err := s.StepShapes(ctx, from, to, []string{"orders"}, func(x *trail.StepShape) {

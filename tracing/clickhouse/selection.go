@@ -90,10 +90,7 @@ func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.
 	}, fmt.Sprintf("SELECT id, offset_id, origin_id, broker, topic, queue_id, queue_offset, position, %s, origin_topic,"+
 		" pop_group, keys, tag FROM %s WHERE %s ORDER BY appended, position, broker LIMIT %d", micros("appended"),
 		messagesTable, f.where(), trail.HistoryRows), f.args...)
-	if exceededLimit(err) {
-		err = fmt.Errorf("%w: %s", trail.ErrTooLarge, reason(err))
-	}
-	return all, err
+	return all, asLimitError(err)
 }
 
 // acknowledgedRanges has the ranges that the group acknowledged in the time range.

@@ -5,8 +5,11 @@ import (
 	"errors"
 )
 
-// ErrTooLarge is wrapped by the error of a query that exceeded the store's limit on time, memory or rows.
+// ErrTooLarge is wrapped by the error of a query that exceeded the store's limit on memory or rows.
 var ErrTooLarge = errors.New("the query is too large")
+
+// ErrTimedOut is wrapped by the error of a query that exceeded the store's limit on time. The store may only have been busy.
+var ErrTimedOut = errors.New("the query timed out")
 
 // Deadlines counts the messages for which something did not happen in time.
 type Deadlines interface {

@@ -31,6 +31,8 @@ type FollowUp struct {
 	// Fields and NextFields name the business IDs that are followed in the earlier and the later steps, and may include KeyField.
 	// If both are empty, only keys are followed. Otherwise an empty Fields means the keys, and an empty NextFields means any field.
 	Fields, NextFields []string
+	// UntilMicros, if it is not 0, ignores the follow-ups that were stored since then. A result then stays the same while keys arrive.
+	UntilMicros int64
 }
 
 // FollowUpLead is how long before a range a follow-up is still found. A message that is sent twice can come after its follow-up.
@@ -67,6 +69,8 @@ type Flows interface {
 	SampleKeys(ctx context.Context, fromMicros, toMicros int64, oneIn map[string]uint64, visit func(*Message) error) error
 	// Handlings returns the deliveries and settlements of some messages.
 	Handlings(ctx context.Context, messages []Message) (Sample, error)
+	// Redeliveries visits the retries, replays and resent dead letters of some topics' messages. They have only their ID and Owner.
+	Redeliveries(ctx context.Context, fromMicros, toMicros int64, topics []string, visit func(*Message)) error
 	// Unfollowed visits the selected messages, each with only the keys and business IDs that have no follow-up.
 	Unfollowed(ctx context.Context, q UnfollowedQuery, visit func(*Message) error) error
 	// SampleIDs is like SampleKeys for business IDs.

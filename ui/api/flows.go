@@ -47,12 +47,14 @@ type StoppedKeys struct {
 	Reasons    []flows.Reason `json:"reasons"`    // the exact number of keys for each reason, the most frequent first
 	Keys       []flows.Stop   `json:"keys"`       // the oldest keys with the requested reason
 	Matching   int            `json:"matching"`   // number of keys with that reason, including those that are not listed
-	// which business IDs cannot be shown, which messages could not be followed, and why the consumer group must be named
+	// which business IDs cannot be shown, which messages could not be followed, and why no replay is offered or what to check before it
 	Notes []FlowNote `json:"notes"`
 	// the attributes that distinguish the stopped keys' messages from the others, the most significant first
 	Differences []FlowDifference `json:"differences"`
-	// the selection with which to replay the consumed messages to the row's group; null if there are none, or the group must be named first
+	// the selection with which to replay the consumed messages to the row's group; null if there are none, their share is usual, or the group must be named first
 	Replay *replay.Selection `json:"replay"`
+	// whether that replay may handle messages twice, for a reason that the notes give
+	ReplayNeedsCheck bool `json:"replayNeedsCheck"`
 	// the alert rule that expects every key to reach the step; null if no rule can express that
 	Rule *policy.Rule `json:"rule"`
 	// the name of an existing rule with that expectation; empty if there is none

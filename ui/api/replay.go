@@ -24,7 +24,7 @@ type ReplayPreview struct {
 	// With acknowledged, all consumers that acknowledged messages in the range, whether selected or not.
 	Consumers []trail.Acknowledger `json:"consumers"`
 	Examples  []ReplayMessage      `json:"examples"` // up to 20 messages with each outcome
-	// What to consider before starting: offline, paused, still-online, still-stopping, unacknowledged, filters-differ, incomplete or unindexed.
+	// What to consider before starting: offline, paused, still-online, still-stopping, may-be-held, usual-share, unacknowledged, filters-differ, incomplete or unindexed.
 	Warnings []string       `json:"warnings"`
 	Coverage trail.Coverage `json:"coverage"` // how complete the evidence for the selection is
 }

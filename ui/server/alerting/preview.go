@@ -130,7 +130,7 @@ func previewMisses(ctx context.Context, reader trail.Reader, r *policy.Compiled,
 		} else if !coverage.Prove(trail.Need{Source: trail.SourceLog, FromMicros: earliest, ToMicros: end.UnixMicro()}).Holds() {
 			result.Unknown = deadline.Gap
 		}
-		if err != nil && (ctx.Err() != nil || errors.Is(err, trail.ErrTooLarge)) {
+		if err != nil && (ctx.Err() != nil || errors.Is(err, trail.ErrTooLarge) || errors.Is(err, trail.ErrTimedOut)) {
 			result.Unknown, err = "preview-too-large", nil
 		} else if err != nil {
 			return api.RulePreview{}, err

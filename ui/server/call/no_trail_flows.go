@@ -20,3 +20,8 @@ func (NoTrail) ScanKeys(context.Context, int64, int64, []string, func(*trail.Mes
 func (NoTrail) StepShapes(context.Context, int64, int64, []string, func(*trail.StepShape)) error {
 	return ErrNoTrail
 }
+
+// Redeliveries implements trail.Flows.
+func (NoTrail) Redeliveries(context.Context, int64, int64, []string, func(*trail.Message)) error {
+	return ErrNoTrail
+}

@@ -97,7 +97,7 @@ func PreviewReplay(c *call.Call, in *call.GroupPath, r *api.ReplayRequest) (*api
 	ctx, cancel := context.WithTimeout(ctx, replayCheckTime)
 	defer cancel()
 	labels := c.NewLabeler(call.PageLabelTime)
-	err = from.Check(ctx, &p.Job, p.Messages, func(m api.ReplayMessage, stored *trail.Message) error {
+	err = from.Check(ctx, &p.Job, &p.Selected, func(m api.ReplayMessage, stored *trail.Message) error {
 		if replay.Count(&out.Counts, m.Outcome) <= replayExamples {
 			m.BusinessID = labels.Label(ctx, m.Topic, stored)
 			out.Examples = append(out.Examples, m)
@@ -228,7 +228,7 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 	written := int64(0)
 	_, _ = file.WriteString(call.CsvStart + "outcome,topic,keys,tag,id,storedAt,businessId\r\n") // the next write reports the error
 	labels := c.NewLabeler(call.ExportLabelTime)
-	err = from.Check(ctx, &j, all.Messages, func(m api.ReplayMessage, stored *trail.Message) error {
+	err = from.Check(ctx, &j, &all, func(m api.ReplayMessage, stored *trail.Message) error {
 		m.BusinessID = labels.Label(ctx, m.Topic, stored)
 		m = call.Redacted(ctx, m)
 		written++

@@ -13,7 +13,6 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/diagnostics/flows"
-	"github.com/contrailmq/contrail/diagnostics/replay"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
@@ -117,7 +116,10 @@ func judgeOf(c *call.Call) flows.Judge {
 func flowFailed(ctx context.Context, err error) error {
 	p := &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail", Detail: call.Clip(trail.ErrorText(err)),
 		Next: "try again, or check the trail in the cluster's status", Cause: err}
-	if errors.Is(err, flows.ErrTooManyStopped) || errors.Is(err, trail.ErrTooLarge) || errors.Is(ctx.Err(), context.DeadlineExceeded) {
+	switch {
+	case errors.Is(err, trail.ErrTimedOut) || errors.Is(ctx.Err(), context.DeadlineExceeded):
+		p.Title, p.Detail, p.Next = "the query timed out", "the trail did not answer in time", "try again when it is less busy, or choose a shorter range"
+	case errors.Is(err, flows.ErrTooManyStopped) || errors.Is(err, trail.ErrTooLarge):
 		p.Status, p.Title, p.Next = http.StatusUnprocessableEntity, "the range is too large", "choose a shorter range"
 	}
 	return p
@@ -128,7 +130,7 @@ type LinkQuery struct {
 	Topic  string `query:"topic" doc:"The earlier step: a topic, or a topic and a tag as in orders/paid. Required."`
 	Next   string `query:"next" doc:"The later step, in the same form. Required."`
 	Group  string `query:"group" doc:"The consumer group that performs the step. Default: the one that was inferred."`
-	Reason string `query:"reason" doc:"Filter by reason: consumed, dead, retrying, waiting, filtered, skipped, expired, underway, no-group or unknown. Default: all but underway."`
+	Reason string `query:"reason" doc:"Filter by reason: consumed, dead, retrying, waiting, filtered, skipped, expired, underway, blocked, no-group or unknown. Default: all but underway. With twice, the keys that have arrived more than once are listed instead."`
 	call.TimeRange
 }
 
@@ -142,10 +144,12 @@ type Stopped struct {
 	Ctx      context.Context
 	Survey   *flows.Survey
 	Row      flows.Row
+	History  *flows.History
 	All      []flows.Stop
 	Matching []flows.Stop // those with the requested reason
 	Coverage trail.Coverage
 
+	reason  string // the requested one
 	values  *call.IDReader
 	expired int // values that the log no longer has
 }
@@ -190,9 +194,15 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 			Detail: fmt.Sprintf("none of the %d sampled keys of %s has reached %s in this time range", out.Row.Keys, call.Clip(from.String()), call.Clip(to.String())),
 			Next:   "check the topics and the tags, or start the range at a time when the step worked"}
 	}
-	if out.All, out.Coverage, err = out.Survey.Stopped(out.Ctx, judgeOf(c), &out.Row, c.Progress); err != nil {
+	if out.History, err = out.Survey.History(out.Ctx, &out.Row); err != nil {
 		return out, flowFailed(out.Ctx, err)
 	}
+	if reason == flows.Twice {
+		out.All, out.Coverage = out.Survey.Repeated(&out.Row), out.Survey.Coverage
+	} else if out.All, out.Coverage, err = out.Survey.Stopped(out.Ctx, judgeOf(c), &out.Row, c.Progress); err != nil {
+		return out, flowFailed(out.Ctx, err)
+	}
+	out.reason = reason
 	out.Matching = slices.DeleteFunc(slices.Clone(out.All), func(s flows.Stop) bool {
 		return s.Reason != reason && (reason != "" || s.Reason == flows.Underway)
 	})
@@ -213,27 +223,14 @@ func StoppedKeys(c *call.Call, in *stoppedPage) (*api.StoppedKeys, error) {
 	r.Localize(catalog.Locale{})
 	out := &api.StoppedKeys{FromMicros: in.FromMicros, ToMicros: in.ToMicros, Row: *r, Reasons: flows.Count(found.All), Coverage: found.Coverage,
 		Keys: found.Matching[:min(len(found.Matching), in.MaxResults())], Matching: len(found.Matching)}
-	counts := map[string]int{}
 	for i := range out.Reasons {
 		out.Reasons[i].Localize(catalog.Locale{})
-		counts[out.Reasons[i].Reason] = out.Reasons[i].Keys
 	}
-	code, stopped := "stopped", len(found.All)-counts[flows.Underway]-counts[flows.Unknown]
-	if stopped == 0 && (counts[flows.Unknown] > 0 || r.Unindexed.Earlier > 0) {
-		code = "stopped-unknown"
-	} else if stopped == 0 {
-		code = "stopped-none"
-	}
-	out.Summary = api.NewFlowNote(code, "keys", stopped, "from", r.From.String(), "step", r.Step.String())
+	out.Summary = summaryOf(&found)
 	if err := showValues(&found, out); err != nil {
 		return nil, err
 	}
-	out.Replay = replayOf(r, found.All)
-	if in.Group == "" {
-		if note, isNeeded := groupNote(c, &found); isNeeded {
-			out.Replay, out.Notes = nil, append(out.Notes, note)
-		}
-	}
+	advise(c, &found, in.Group != "", out)
 	out.Rule, out.ExistingRule = ruleOf(c, r)
 	if out.Differences, err = differences(c, &found); err != nil {
 		return nil, flowFailed(found.Ctx, err)
@@ -241,19 +238,23 @@ func StoppedKeys(c *call.Call, in *stoppedPage) (*api.StoppedKeys, error) {
 	return out, nil
 }
 
-// replayOf returns the selection of the messages that were consumed without a follow-up, or nil.
-func replayOf(r *flows.Row, stops []flows.Stop) *replay.Selection {
-	stops = slices.DeleteFunc(slices.Clone(stops), func(s flows.Stop) bool { return s.Reason != flows.Consumed })
-	if len(stops) == 0 {
-		return nil
+func summaryOf(found *Stopped) api.FlowNote {
+	r, counts := &found.Row, map[string]int{}
+	for i := range found.All {
+		counts[found.All[i].Reason]++
 	}
-	sel := &replay.Selection{By: replay.SelectUnfollowed, Topic: r.From.Topic, Tag: r.From.Tag, KeyPrefix: r.KeyPrefix, ByTrace: r.ByTrace,
-		IDField: r.IDField, NextIDField: r.NextIDField,
-		FromMicros: stops[0].StoredMicros, ToMicros: stops[len(stops)-1].StoredMicros + 1}
-	for _, step := range append([]trail.FlowStep{r.Step}, r.Alternatives...) {
-		sel.Next = append(sel.Next, step.String())
+	code, keys := "stopped", len(found.All)-counts[flows.Underway]-counts[flows.Unknown]
+	switch {
+	case found.reason == flows.Twice && r.Exact:
+		code = "twice-keys"
+	case found.reason == flows.Twice:
+		code = "twice-keys-sampled"
+	case keys == 0 && (counts[flows.Unknown] > 0 || r.Unindexed.Earlier > 0):
+		code = "stopped-unknown"
+	case keys == 0:
+		code = "stopped-none"
 	}
-	return sel
+	return api.NewFlowNote(code, "keys", keys, "from", r.From.String(), "step", r.Step.String())
 }
 
 // maxDifferences limits the attributes that are reported for the stopped keys.

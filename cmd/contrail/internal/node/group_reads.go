@@ -39,11 +39,12 @@ var errOmitted = errors.New("no replica responds")
 
 // remoteReads is the state of the reads of one broker group from other nodes.
 type remoteReads struct {
-	pool     admin.Pool
-	silentAt sync.Map                      // node ID → time at which a request last timed out
-	failedAt atomic.Pointer[time.Time]     // when a read last found no replica
-	born     atomic.Int64                  // identifies the group's log; 0 until it has been read
-	flows    atomic.Pointer[flows.Watcher] // what this node serves as readFlows; set only for the meta group
+	pool        admin.Pool
+	silentAt    sync.Map                      // node ID → time at which a request last timed out
+	failedAt    atomic.Pointer[time.Time]     // when a read last found no replica
+	born        atomic.Int64                  // identifies the group's log; 0 until it has been read
+	flows       atomic.Pointer[flows.Watcher] // what this node serves as readFlows; set only for the meta group
+	flowsReadAt atomic.Int64                  // when another node last read it, in Unix nanoseconds
 }
 
 // A groupRead reads a result of type R from a replica.

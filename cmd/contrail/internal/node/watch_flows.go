@@ -18,6 +18,7 @@ const (
 	firstWatch    = time.Minute
 	watchInterval = 20 * time.Second
 	adoptInterval = 5 * time.Second
+	adoptDelay    = 200 * time.Millisecond // after a tick, so that the leader has published its result
 	watchTimeout  = time.Minute
 	// After a slow look, the pause is this many times as long, up to maxWatchPause. That bounds the share of the CPU. Looks are slow
 	// after a start for other reasons, so the pause is also at most a quarter of the time since.
@@ -25,10 +26,10 @@ const (
 	maxWatchPause = 5 * time.Minute
 )
 
-// startWatchingFlows looks for the steps that have stopped following. The leader of the meta group does that for all consoles.
-// A console looks for itself only if it cannot get the leader's result.
+// startWatchingFlows looks for the steps that have stopped following. The leader of the meta group does that for all consoles, even if
+// it has none itself. A console looks for itself only if it cannot get the leader's result.
 func (n *node) startWatchingFlows(ctx context.Context) {
-	if n.trail == nil || !n.conf.Is(config.RoleConsole) {
+	if n.trail == nil || !n.conf.Is(config.RoleBroker) {
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -37,20 +38,26 @@ func (n *node) startWatchingFlows(ctx context.Context) {
 		defer close(done)
 		defer n.recoverDiagnosis()
 		var w flows.Watcher
-		n.publishFlows(w)
 		for started, next := time.Now(), time.Now().Add(firstWatch); ; {
+			// A new result waits for the next tick, at which the other nodes copy it. All consoles thus change together.
+			n.publishFlows(w)
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(adoptDelay):
+			}
+			if ofLeader, ok := n.leadersFlows(ctx); ok {
+				w = ofLeader
+				n.publishFlows(w)
+			} else if began := time.Now(); began.After(next) && n.areFlowsWanted() {
+				n.watchFlows(ctx, &w)
+				next = time.Now().Add(max(watchInterval, min(watchCost*time.Since(began), time.Since(started)/4, maxWatchPause)))
+			}
 			select {
 			case <-ctx.Done():
 				return
 			case <-time.After(ticker.Next(adoptInterval)):
 			}
-			if ofLeader, ok := n.leadersFlows(ctx); ok {
-				w = ofLeader
-			} else if began := time.Now(); began.After(next) {
-				n.watchFlows(ctx, &w)
-				next = time.Now().Add(max(watchInterval, min(watchCost*time.Since(began), time.Since(started)/4, maxWatchPause)))
-			}
-			n.publishFlows(w)
 		}
 	}()
 	n.onStop(func(ctx context.Context) error {
@@ -63,10 +70,16 @@ func (n *node) startWatchingFlows(ctx context.Context) {
 	})
 }
 
-// readFlows returns the result of a node's watcher, unless it has no console.
+// readFlows returns the result of a node's watcher.
 var readFlows = newRead("flows", func(_ context.Context, b *broker, _ readArgs) (*flows.Watcher, *service.Error) {
+	b.reads.flowsReadAt.Store(time.Now().UnixNano())
 	return b.reads.flows.Load(), nil
 })
+
+// areFlowsWanted reports whether any console shows this node's result.
+func (n *node) areFlowsWanted() bool {
+	return n.conf.Is(config.RoleConsole) || time.Since(time.Unix(0, n.metaBroker().reads.flowsReadAt.Load())) < watchInterval
+}
 
 func (n *node) publishFlows(w flows.Watcher) {
 	n.diagnosis.ofFlows.Store(new(w.Findings()))
@@ -77,7 +90,7 @@ func (n *node) publishFlows(w flows.Watcher) {
 func (n *node) leadersFlows(ctx context.Context) (flows.Watcher, bool) {
 	meta := n.metaBroker()
 	// An earlier release would record the read as a rejected request.
-	if leader := n.leader(meta); leader != n.conf.Replication.ID && n.trailReports.HoldsLong(leader) {
+	if leader := n.leader(meta); leader != n.conf.Replication.ID && n.conf.Is(config.RoleConsole) && n.trailReports.HoldsLong(leader) {
 		if w, err := readFlows.onNode(ctx, n, meta, leader, readArgs{}); err == nil && w != nil {
 			return *w, true
 		}
@@ -86,7 +99,8 @@ func (n *node) leadersFlows(ctx context.Context) (flows.Watcher, bool) {
 }
 
 func (n *node) watchFlows(ctx context.Context, w *flows.Watcher) {
-	if r := n.diagnosis.report.Load(); len(w.Broken) == 0 && (r == nil || !r.HasTraffic()) { // an idle node leaves its trail alone
+	// An idle node leaves its trail alone. A node without a console or alerts has no report, and cannot tell.
+	if r := n.diagnosis.report.Load(); !w.HasFaults() && r != nil && !r.HasTraffic() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(trail.Pin(ctx), watchTimeout)

@@ -13,6 +13,13 @@ export const covers = (s: FlowStep, name = ''): boolean =>
 export const estimate = (row: Pick<FunnelRow, 'exact' | 'oneIn'>, n: number): string =>
   row.exact ? count(n) : `~${count(n * row.oneIn)}`
 
+/** Returns the reason that lists the keys of a row's headline, or undefined for those that have stopped. */
+export function mainReason(row: Pick<FunnelRow, 'worsened' | 'twice' | 'late'>): string | undefined {
+  if (row.worsened) return undefined
+  if (row.twice > 0) return 'twice'
+  return row.late > 0 ? 'underway' : undefined
+}
+
 /** A part of a tree's lines: │, nothing, ├ or └. */
 export type Guide = 'through' | 'blank' | 'branch' | 'last'
 

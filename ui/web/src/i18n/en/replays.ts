@@ -48,17 +48,23 @@ export const replays = {
     filtered: (n: string) => `Skipped, excluded by the subscription: ${n}`,
     pending: (n: string) => `Skipped, the group has not consumed them yet: ${n}`,
     rejected: (n: string) => `Skipped, properties too large: ${n}`,
+    arrived: (n: string) => `Skipped, their keys have arrived in the meantime: ${n}`,
+    underway: (n: string) => `Held back, their keys are late or still underway: ${n}`,
   },
   examples: {
     ready: (n: string) => `The first ${n} to be replayed`,
     missing: (n: string) => `The first ${n} that are no longer stored`,
   },
   warnings: {
-    incomplete: 'The trail has gaps in this time range, so the selection may miss messages.',
+    incomplete: 'The trail has gaps in this time range, so the selection and its counts may miss messages.',
     'unindexed-step':
       'Some messages may be left out, because not all business IDs of these steps are indexed. Search the message bodies to check them.',
     'still-stopping':
       'Keys were still stopping a moment ago. Make sure that the faulty consumer is gone, or it may lose the replayed messages too.',
+    'may-be-held':
+      'Some keys may still be waiting inside the application, such as in a thread pool or an outbox. Rule that out, or they may be handled twice.',
+    'usual-share':
+      'This step has never passed on nearly all keys, so some have probably stopped on purpose. The replay handles those again too.',
     'still-online': 'A selected consumer is still online, and may receive the replayed messages. Stop it first.',
     unacknowledged:
       'The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.',
@@ -79,6 +85,7 @@ export const replays = {
     user: (by) => `Stopped by ${by}`,
     'trial-failed': () => 'Stopped: the group failed to consume the first message',
     failed: (error) => `Stopped: ${error}`,
+    underway: () => 'Waiting for keys that may still arrive',
     retrying: (error) => `Delayed: ${error}`,
   } as Record<string, (detail: string) => string>,
   replayed: 'Replayed / selected',

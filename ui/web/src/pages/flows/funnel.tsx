@@ -5,18 +5,19 @@ import { now } from '../../app/live'
 import { useZone } from '../../app/prefs'
 import { GroupName } from '../../components/inline'
 import { useT } from '../../i18n'
-import { estimate, stepName, treeGuides, type Guide } from '../../lib/flows'
+import { estimate, mainReason, stepName, treeGuides, type Guide } from '../../lib/flows'
 import { duration } from '../../lib/format'
 import { stamp } from '../../lib/time'
 import { percent } from '../analysis/format'
 
-type Props = { funnel: Funnel; isSelected: (r: FunnelRow) => boolean; select: (r: FunnelRow) => void }
+type Props = { funnel: Funnel; isSelected: (r: FunnelRow) => boolean; select: (r: FunnelRow, reason?: string) => void }
 
 const asPercent = (share: number): string => percent(share * 1e6, 1e6)
 
 export function FunnelView({ funnel: { rows, headline, text, truncated }, isSelected, select }: Props): ReactNode {
   const w = useT().flows
-  const worst = rows[headline].missing > 0 ? rows[headline] : undefined
+  const reason = mainReason(rows[headline])
+  const worst = reason || (rows[headline].missing > 0 && !rows[headline].steady) ? rows[headline] : undefined
   const guides = treeGuides(rows.map((r) => r.depth))
   const name = w.from(stepName(rows[0].step))
   return (
@@ -35,7 +36,7 @@ export function FunnelView({ funnel: { rows, headline, text, truncated }, isSele
             type="button"
             className={worst.worsened ? 'act primary' : 'act'}
             data-test="show-keys"
-            onClick={() => select(worst)}
+            onClick={() => select(worst, reason)}
           >
             {w.showKeys}
           </button>

@@ -32,12 +32,12 @@ export function FlowsPage(): ReactNode {
   const link = topic && next ? { topic, next, group, reason } : undefined
   const choose = (name?: string): void => set({ ...noStep, topic: name || undefined }, false)
   const isSelected = (r: FunnelRow): boolean => covers(r.from, topic) && covers(r.step, next)
-  const select = (r: FunnelRow): void => {
+  const select = (r: FunnelRow, reason?: string): void => {
     const from = stepName(r.from)
     if (isSelected(r)) choose(start)
     else
       set(
-        { ...noStep, topic: from, next: stepName(r.step), flow: start === from ? undefined : (start ?? allFlows) },
+        { ...noStep, topic: from, next: stepName(r.step), reason, flow: start === from ? undefined : (start ?? allFlows) },
         false,
       )
   }
@@ -98,7 +98,7 @@ type FunnelsProps = {
   flows: Flows
   narrowed: boolean // whether the user has chosen a topic
   isSelected: (r: FunnelRow) => boolean
-  select: (r: FunnelRow) => void
+  select: (r: FunnelRow, reason?: string) => void
 }
 
 function Funnels({ flows, narrowed, ...selection }: FunnelsProps): ReactNode {

@@ -42,7 +42,7 @@ export function Stopped({ link, close }: { link: StoppedQuery; close: () => void
         </h2>
         {s && (
           <>
-            {s.replay && s.row.group && <ReplayButton group={s.row.group} selection={s.replay} fixed primary />}
+            {s.replay && s.row.group && <ReplayButton group={s.row.group} selection={s.replay} fixed primary={!s.replayNeedsCheck} />}
             {s.rule && <Notify rule={s.rule} existing={s.existingRule} />}
             {s.matching > 0 && (
               <ExportMenu
@@ -59,7 +59,7 @@ export function Stopped({ link, close }: { link: StoppedQuery; close: () => void
           {t.close} <kbd>Esc</kbd>
         </button>
       </header>
-      {(link.group || unproven || (s && !s.row.group)) && (
+      {(link.group || s?.notes.some((n) => n.code.startsWith('group-'))) && (
         <GroupChoice value={link.group} candidates={unproven ? [unproven] : s?.row.candidates} />
       )}
       <JobBar job={job} />
@@ -174,6 +174,8 @@ function useColumns(group: string, byTrace: boolean, idField: string): Column<St
             <AppLink to="/dlq/$group" params={{ group }} search={{ key: byTrace ? undefined : k.key }}>
               {w.reasons.dead}
             </AppLink>
+          ) : k.awaits ? (
+            w.awaits(k.awaits)
           ) : (
             (w.reasons[k.reason] ?? k.reason)
           ),

@@ -1,0 +1,132 @@
+package flows
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// A listener that hands its work to a pool or an outbox acknowledges at once, and can fall far behind without losing a key. The
+// sign of such a queue is that old keys still arrive. This file finds the head of that queue.
+
+const (
+	// A queue counts as working for three times its longest pause after its last arrival, within these limits.
+	minQuiet = 30 * time.Second
+	maxQuiet = 5 * time.Minute
+	// At least one in lateOneIn of the keys around the head must be late. Fewer are stragglers, which hold up no other key.
+	lateOneIn = 20
+)
+
+// A Pace says how long a link's keys take at present.
+type Pace struct {
+	UsualMicros int64 `json:"usualMicros"` // the time that every key is given
+	// LateFromMicros is 0 unless late keys are still arriving. The keys that were stored since then may be queued behind those.
+	LateFromMicros int64 `json:"lateFromMicros"`
+	DelayMicros    int64 `json:"delayMicros"` // how long the last of the late keys took
+}
+
+// IsUnderway reports whether a key may still arrive by itself.
+func (p Pace) IsUnderway(storedMicros, nowMicros int64) bool {
+	return storedMicros+p.UsualMicros > nowMicros || p.isQueued(storedMicros)
+}
+
+func (p Pace) isQueued(storedMicros int64) bool {
+	return p.LateFromMicros > 0 && storedMicros >= p.LateFromMicros
+}
+
+func (p passage) arrivalMicros() int64 { return p.AppendedMicros + p.took }
+
+// paceOf returns the pace of the keys that have arrived after a single delivery, which must be in the order of storing.
+func paceOf(arrived []passage, usualMicros, nowMicros int64) Pace {
+	pace := Pace{UsualMicros: usualMicros}
+	if len(arrived) == 0 {
+		return pace
+	}
+	// If the newest key was slow, those behind it exceed the usual time before any of them arrives late.
+	newest := arrived[len(arrived)-1]
+	isNewestSlow := newest.took > usualMicros/2
+	isLate := func(p passage) bool { return p.took > usualMicros || isNewestSlow && p.seen == newest.seen }
+	late := slices.DeleteFunc(slices.Clone(arrived), func(p passage) bool { return !isLate(p) })
+	if len(late) == 0 {
+		return pace
+	}
+	slices.SortFunc(late, func(a, b passage) int { return cmp.Compare(a.arrivalMicros(), b.arrivalMicros()) })
+	last := late[len(late)-1]
+	if nowMicros-last.arrivalMicros() > quietMicros(late) {
+		return pace
+	}
+	// Each instance of an application has its own queue, and the one that is furthest behind counts.
+	head := Period{last.AppendedMicros, last.AppendedMicros}
+	for _, p := range late {
+		if last.arrivalMicros()-p.arrivalMicros() <= minQuiet.Microseconds() {
+			head = Period{min(head.FromMicros, p.AppendedMicros), max(head.ToMicros, p.AppendedMicros)}
+		}
+	}
+	lateAround, around := 0, 0
+	for _, p := range slices.Backward(arrived) {
+		if p.AppendedMicros < head.FromMicros && around >= 2*lateOneIn {
+			break
+		}
+		if p.AppendedMicros <= head.ToMicros {
+			lateAround, around = lateAround+order(isLate(p)), around+1
+		}
+	}
+	if isNewestSlow || lateOneIn*lateAround >= around {
+		pace.LateFromMicros, pace.DelayMicros = head.FromMicros, last.took
+	}
+	return pace
+}
+
+// quietMicros returns how long a queue may pause, given its late keys in the order of their arrival.
+func quietMicros(late []passage) int64 {
+	end, pause := late[len(late)-1].arrivalMicros(), int64(0)
+	for i := len(late) - 1; i > 0 && end-late[i-1].arrivalMicros() <= maxQuiet.Microseconds(); i-- {
+		pause = max(pause, late[i].arrivalMicros()-late[i-1].arrivalMicros())
+	}
+	return min(max(3*pause, minQuiet.Microseconds()), maxQuiet.Microseconds())
+}
+
+// deliveredOnce returns the passages that have arrived without a retry or a replay. The others are late for a reason of their own,
+// and say nothing about the keys behind them.
+func (s *Survey) deliveredOnce(l *Link, all []passage) []passage {
+	return slices.DeleteFunc(slices.Clone(all), func(p passage) bool {
+		return p.state != reached || slices.ContainsFunc(p.redeliveredTo, l.maySend)
+	})
+}
+
+// maySend reports whether a consumer group may be the one that performs the link.
+func (l *Link) maySend(group string) bool {
+	if l.Group != "" {
+		return group == l.Group
+	}
+	return len(l.Candidates) == 0 || slices.Contains(l.Candidates, group)
+}
+
+// readRedeliveries notes the retries and replays of the messages on those links that have slow keys.
+func (s *Survey) readRedeliveries(ctx context.Context, links []*Link) error {
+	var topics []string
+	slow := map[string][]*seen{} // by ID
+	for _, l := range links {
+		m := s.measure(l)
+		for _, p := range m.passages {
+			if p.state == reached && p.took > m.UsualMicros/2 && !slices.Contains(slow[p.ID], p.seen) {
+				slow[p.ID], topics = append(slow[p.ID], p.seen), append(topics, l.From.Topic)
+			}
+		}
+	}
+	if len(slow) == 0 {
+		return nil
+	}
+	slices.Sort(topics)
+	return s.source.Redeliveries(ctx, s.q.FromMicros, s.endMicros, slices.Compact(topics), func(copied *trail.Message) {
+		for _, m := range slow[copied.ID] {
+			if group := copied.Owner(); !slices.Contains(m.redeliveredTo, group) {
+				m.redeliveredTo = append(m.redeliveredTo, group)
+				clear(s.measured)
+			}
+		}
+	})
+}

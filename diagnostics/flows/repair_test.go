@@ -1,0 +1,274 @@
+package flows
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+func withAndWithoutKeys(t *testing.T, test func(t *testing.T, w *world)) {
+	for name, keyless := range map[string]bool{"keys": false, "business IDs": true} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld()
+			w.keyless = keyless
+			test(t, w)
+		})
+	}
+}
+
+// list returns the reasons of the keys that have not gone from one step to another, and the advice for them.
+func (w *world) list(t *testing.T, from, to string) (map[string]int, *History, Repair) {
+	s := w.survey(t)
+	r := s.RowOf(s.LinkBetween(trail.ParseFlowStep(from), trail.ParseFlowStep(to)))
+	h, err := s.History(t.Context(), &r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stops, _, err := s.Stopped(t.Context(), w.judge, &r, func(int64, int64) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	reasons := map[string]int{}
+	for _, reason := range Count(stops) {
+		reasons[reason.Reason] = reason.Keys
+	}
+	return reasons, h, h.Repair(stops)
+}
+
+// findings returns the code, the later step, the number of keys and the advice of each finding.
+func (w *world) findings(t *testing.T) string {
+	found, err := watch(t, new(Watcher), w, w.judge)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []string
+	for _, f := range found {
+		all = append(all, fmt.Sprint(f.Code, " ", f.Values["next"], " ", f.Values["lost"], " ", f.Next.Code))
+	}
+	return strings.Join(all, "; ")
+}
+
+// A pool handles one key after another, and sends to step b. It loses none, but those that it has not got to by now are absent.
+type pool struct {
+	*world
+	busyUntil int64
+}
+
+func (p *pool) work(at, takes int64, key string) {
+	if p.busyUntil = max(p.busyUntil, at) + takes; begin+p.busyUntil < p.now {
+		p.send("b", p.busyUntil, key)
+	}
+}
+
+func TestKeysBehindLateOnesAreUnderway(t *testing.T) {
+	for name, c := range map[string]struct {
+		takes     int64
+		instances int // of which only the first is slow
+	}{"a pool": {3 * second, 1}, "one of three instances": {9 * second, 3}, "one key a minute": {55 * second, 1}} {
+		t.Run(name, func(t *testing.T) {
+			withAndWithoutKeys(t, func(t *testing.T, w *world) {
+				slow := &pool{world: w}
+				w.each(500, func(i int, at int64, key string) {
+					if w.send("a", at, key, "g@sender of b"); i >= 300 && i%c.instances == 0 {
+						slow.work(at, c.takes, key)
+					} else {
+						w.send("b", at+w.about(20*ms), key)
+					}
+				})
+				reasons, _, repair := w.list(t, "a", "b")
+				if len(reasons) != 1 || reasons[Underway] < 30 || repair.Keys > 0 || w.findings(t) != "" {
+					t.Errorf("got %v, %+v and the findings %q", reasons, repair, w.findings(t))
+				}
+				if r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]; r.Missing > 0 || r.Late != reasons[Underway] || r.Share != 1 {
+					t.Errorf("got %+v", r)
+				}
+			})
+		})
+	}
+}
+
+func TestALossIsNotHiddenByLateKeys(t *testing.T) {
+	for name, other := range map[string]func(w *world, slow *pool, i int, at int64, key string) bool{
+		"a pool that falls behind later": func(_ *world, slow *pool, i int, at int64, key string) bool {
+			if i >= 400 {
+				slow.work(at, 4*second, key)
+			}
+			return i >= 400
+		},
+		"a straggler": func(w *world, _ *pool, i int, _ int64, key string) bool {
+			if i == 100 {
+				w.send("b", 595*second, key)
+			}
+			return i == 100
+		},
+		"keys that a replay has repaired": func(w *world, _ *pool, i int, _ int64, key string) bool {
+			isReplayed := i >= 100 && i < 150
+			if isReplayed {
+				w.copies = append(w.copies, trail.Message{ID: w.messages[len(w.messages)-1].ID, Topic: trail.RetryPrefix + "g"})
+				w.send("b", 590*second+int64(i)*ms, key)
+			}
+			return isReplayed
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withAndWithoutKeys(t, func(t *testing.T, w *world) {
+				slow := &pool{world: w}
+				w.each(500, func(i int, at int64, key string) {
+					w.send("a", at, key, "g@sender of b")
+					if isLost := i >= 200 && i < 300 && i%2 == 0; !isLost && !other(w, slow, i, at, key) {
+						w.send("b", at+w.about(20*ms), key)
+					}
+				})
+				reasons, _, repair := w.list(t, "a", "b")
+				if reasons[Consumed] != 50 || repair.Keys != 50 || repair.Held > 0 || w.findings(t) != "step-stopped b 50 step-repair" {
+					t.Errorf("got %v, %+v and the findings %q", reasons, repair, w.findings(t))
+				}
+			})
+		})
+	}
+}
+
+func TestKeysThatNothingHasOvertakenMayBeHeld(t *testing.T) {
+	for name, isHeld := range map[string]func(i int) bool{
+		"all instances":     func(i int) bool { return i >= 400 },
+		"one of two queues": func(i int) bool { return i >= 300 && i%2 == 0 },
+	} {
+		w := newWorld()
+		w.each(500, func(i int, at int64, key string) {
+			w.send("a", at, key, "g@sender of b")
+			if isHeld(i) {
+				w.messages[len(w.messages)-1].QueueID = 1
+			} else {
+				w.send("b", at+w.about(20*ms), key)
+			}
+		})
+		if _, _, repair := w.list(t, "a", "b"); repair.Held != 100 || w.findings(t) != "step-stopped b 100 step-check-held" {
+			t.Errorf("%s: got %+v and the findings %q", name, repair, w.findings(t))
+		}
+	}
+}
+
+func TestTheUsualShareIsNotRepaired(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		arrives  func(i int) bool
+		habit    Habit
+		replayed int
+	}{
+		{"a filter", func(i int) bool { return i%5 == 4 }, PassesSome, 0},
+		{"a rare filter", func(i int) bool { return i%40 != 0 }, PassesSome, 0},
+		{"a single loss", func(i int) bool { return i != 250 }, PassesAll, 1},
+		{"a rare filter, and then a fault", func(i int) bool { return i%50 != 0 && (i < 400 || i >= 450) }, PassesAll, 51},
+		{"two faults", func(i int) bool { return (i < 100 || i >= 120) && (i < 300 || i >= 400) }, PassesAll, 120},
+		{"a filter, and then a fault", func(i int) bool { return i%2 == 1 && (i < 300 || i >= 400) }, Unsettled, 300},
+	} {
+		withAndWithoutKeys(t, func(t *testing.T, w *world) {
+			w.each(500, func(i int, at int64, key string) {
+				if w.send("a", at, key, "g@sender of b"); c.arrives(i) {
+					w.send("b", at+w.about(20*ms), key)
+				}
+			})
+			_, h, repair := w.list(t, "a", "b")
+			r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]
+			if h.Habit != c.habit || repair.Keys-repair.Earlier != c.replayed || r.Steady != (c.habit == PassesSome) {
+				t.Errorf("%s: got habit %d, %+v, steady: %v", c.name, h.Habit, repair, r.Steady)
+			}
+		})
+	}
+}
+
+// An order ships once its stock and its booking have both arrived.
+func TestOnlyTheEarliestBrokenStepIsReported(t *testing.T) {
+	for broken, want := range map[string]string{
+		"booked":  "step-stopped booked 50 step-repair",
+		"shipped": "step-stopped shipped 50 step-repair",
+	} {
+		withAndWithoutKeys(t, func(t *testing.T, w *world) {
+			w.each(500, func(i int, at int64, key string) {
+				isLost := i >= 200 && i < 300 && i%2 == 0
+				stock, booking := at+w.about(50*ms), at+w.about(50*ms)
+				w.send("paid", at, key, "stock@sender of deducted", "books@sender of booked")
+				w.send("deducted", stock, key, "ship-stock@sender of shipped")
+				if !isLost || broken != "booked" {
+					w.send("booked", booking, key, "ship-booking@sender of shipped")
+				}
+				if !isLost {
+					w.send("shipped", max(stock, booking)+ms, key)
+				}
+			})
+			reasons, _, repair := w.list(t, "deducted", "shipped")
+			isBlocked := reasons[Blocked] == 50 && repair.Keys == 0
+			if got := w.findings(t); got != want || isBlocked != (broken == "booked") {
+				t.Errorf("with %s broken: got %q, %v and %+v", broken, got, reasons, repair)
+			}
+		})
+	}
+}
+
+// Step b is always faster than c, but c does not need it.
+func TestAParallelStepDoesNotExcuseALoss(t *testing.T) {
+	withAndWithoutKeys(t, func(t *testing.T, w *world) {
+		w.each(500, func(i int, at int64, key string) {
+			w.send("a", at, key, "g@sender of b", "h@sender of c")
+			if i < 400 || i >= 440 {
+				w.send("b", at+w.about(2*ms), key)
+			}
+			if i < 410 || i >= 440 {
+				w.send("c", at+w.about(50*ms), key)
+			}
+		})
+		if got := w.findings(t); got != "step-stopped b 40 step-repair; step-stopped c 30 step-repair" {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestALossWithoutAKnownGroupIsAFinding(t *testing.T) {
+	withAndWithoutKeys(t, func(t *testing.T, w *world) {
+		w.each(500, func(i int, at int64, key string) {
+			if w.send("a", at, key, "g@sender of b", "h@sender of b"); i < 300 || i%4 > 0 {
+				w.send("b", at+w.about(20*ms), key)
+			}
+		})
+		found, err := watch(t, new(Watcher), w, w.judge)
+		if err != nil || len(found) != 1 || found[0].Values["lost"] != "50" || found[0].Values["candidates"] != "g, h" || len(found[0].Groups) > 0 {
+			t.Errorf("got %+v, %v", found, err)
+		}
+		if w.waiting = true; w.findings(t) != "" {
+			t.Errorf("while the groups have yet to consume the messages, got %q", w.findings(t))
+		}
+	})
+}
+
+func TestAStepThatBeginsToHappenTwice(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		counts func(i int) []int // of the key's messages in a, b and c
+		want   string
+	}{
+		{"b is sent twice, and c follows each", func(i int) []int { return []int{1, 1 + order(i >= 400), 1 + order(i >= 400)} },
+			"step-repeated b 100 step-list-repeated"},
+		{"b has always been sent twice", func(int) []int { return []int{1, 2, 2} }, ""},
+		{"a few stray repetitions", func(i int) []int { return []int{1, 1 + order(i%100 == 99), 1} }, ""},
+	} {
+		withAndWithoutKeys(t, func(t *testing.T, w *world) {
+			w.each(500, func(i int, at int64, key string) {
+				for n, step := range []string{"a g@sender of b", "b h@sender of c", "c i"} {
+					topic, group, _ := strings.Cut(step, " ")
+					for range c.counts(i)[n] {
+						at += w.about(5 * ms)
+						w.send(topic, at, key, group)
+					}
+				}
+			})
+			s := w.survey(t)
+			isTwice := slices.ContainsFunc(s.Funnels(trail.FlowStep{})[0].Rows, func(r Row) bool { return r.Twice == 100 && len(s.Repeated(&r)) == 100 })
+			if got := w.findings(t); got != c.want || isTwice != (c.want != "") {
+				t.Errorf("%s: got %q; in the funnel: %v", c.name, got, isTwice)
+			}
+		})
+	}
+}

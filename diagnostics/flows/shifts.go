@@ -1,0 +1,102 @@
+package flows
+
+import (
+	"math"
+	"slices"
+)
+
+const (
+	reliable    = 0.97 // the share of keys that a link must have passed on
+	minLoss     = 0.05 // the share that it must have lost since
+	minBaseline = 2 * minKeys
+	// minSurprise is the likelihood ratio, as a G statistic, beyond which a shift is not taken for chance.
+	minSurprise = 25
+)
+
+// A fault is something that can go wrong with a key.
+type fault func(passage) bool
+
+func (p passage) isMissing() bool  { return p.state == missing }
+func (p passage) isRepeated() bool { return p.repeated }
+
+func countOf(all []passage, isFaulty fault) (n int) {
+	for _, p := range all {
+		n += order(isFaulty(p))
+	}
+	return n
+}
+
+// A shift is the moment from which a different share of keys has had a fault.
+type shift struct {
+	atMicros                  int64
+	before, after             int // passages
+	missedBefore, missedAfter int
+}
+
+// shiftOf returns the most significant shift in some passages, if there is one.
+func shiftOf(all []passage, isFaulty fault) (best shift, found bool) {
+	missed := countOf(all, isFaulty)
+	if missed == 0 {
+		return best, false
+	}
+	most, sofar := float64(minSurprise), 0
+	for i, p := range all {
+		if i >= minBaseline && len(all)-i >= minKeys {
+			surprise := 2 * (logLikelihood(sofar, i) + logLikelihood(missed-sofar, len(all)-i) - logLikelihood(missed, len(all)))
+			if surprise > most {
+				best, most, found = shift{p.AppendedMicros, i, len(all) - i, sofar, missed - sofar}, surprise, true
+			}
+		}
+		sofar += order(isFaulty(p))
+	}
+	return best, found
+}
+
+func logLikelihood(k, n int) (sum float64) {
+	for _, part := range []int{k, n - k} {
+		if part > 0 {
+			sum += float64(part) * math.Log(float64(part)/float64(n))
+		}
+	}
+	return sum
+}
+
+// untilLast returns the passages up to the last one with a fault.
+func untilLast(all []passage, isFaulty fault) []passage {
+	for len(all) > 0 && !isFaulty(all[len(all)-1]) {
+		all = all[:len(all)-1]
+	}
+	return all
+}
+
+// breakOf returns the shift at which a fault began on a link that had hardly ever had it. A later recovery does not hide it.
+func breakOf(passages []passage, isFaulty fault) (shift, bool) {
+	x, ok := shiftOf(untilLast(passages, isFaulty), isFaulty)
+	wasReliable := float64(x.missedBefore) <= (1-reliable)*float64(x.before)
+	if ok && !wasReliable { // a smaller incident may have come first
+		return breakOf(passages[:x.before], isFaulty)
+	}
+	return x, ok && x.missedAfter >= minKeys && float64(x.missedAfter) >= minLoss*float64(x.after)
+}
+
+// phasesOf splits some passages at every shift in the share of missing keys.
+func phasesOf(all []passage) [][]passage {
+	x, ok := shiftOf(all, passage.isMissing)
+	if !ok {
+		x, ok = shiftOf(untilLast(all, passage.isMissing), passage.isMissing)
+	}
+	if !ok {
+		return [][]passage{all}
+	}
+	return slices.Concat(phasesOf(all[:x.before]), phasesOf(all[x.before:]))
+}
+
+func shareArrived(all []passage) float64 {
+	return 1 - float64(countOf(all, passage.isMissing))/float64(max(len(all), 1))
+}
+
+// isSteady reports whether the same share of keys has gone missing throughout, as it does at a step that filters.
+func isSteady(all []passage) bool {
+	isMixed := func(half []passage) bool { return 0 < shareArrived(half) && shareArrived(half) < 1 }
+	return countOf(all, passage.isMissing) >= minKeys && isMixed(all[:len(all)/2]) && isMixed(all[len(all)/2:]) && len(phasesOf(all)) == 1
+}

@@ -1,0 +1,91 @@
+package replay
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// A flow is a cluster in which a message's key arrives in the next step as soon as the message is replayed.
+type flow struct {
+	*cluster
+	arrivals map[int64]time.Time // by position, of the keys that arrive by themselves
+}
+
+func (f *flow) Select(_ context.Context, q *trail.Selection, _ *trail.Message) (all []trail.Message, _ error) {
+	until := time.Now()
+	if q.Unfollowed.UntilMicros > 0 {
+		until = time.UnixMicro(q.Unfollowed.UntilMicros)
+	}
+	f.locked(func() {
+		all = slices.DeleteFunc(slices.Clone(f.messages), func(m trail.Message) bool {
+			at, arrives := f.copies[m.Position]
+			if !arrives {
+				at, arrives = f.arrivals[m.Position]
+			}
+			return arrives && !at.After(until) || q.IDs != nil && !slices.Contains(q.IDs, m.ID)
+		})
+	})
+	return all, nil
+}
+
+func (*flow) IDHasher() *trail.IDHasher { return nil }
+
+func (*flow) CountStored(context.Context, int64, int64) (map[string]uint64, error) { return nil, nil }
+
+func (*flow) SampleKeys(context.Context, int64, int64, map[string]uint64, func(*trail.Message) error) error {
+	return nil
+}
+
+func (f *flow) start(t *testing.T, rate int) {
+	j := Job{Replay: Replay{ID: "r", Group: "g", State: Running, StartedAt: time.Now().UnixMilli(), Request: Request{Rate: rate,
+		Selection: Selection{By: SelectUnfollowed, Topic: "orders", Next: []string{"bookings"}, FromMicros: 1, ToMicros: time.Now().UnixMicro()}}}}
+	if err := Create(t.Context(), f, &j); err != nil {
+		t.Fatal(err)
+	}
+	for node := range 3 {
+		r := &Runner{Sources: Sources{Trail: f, Deliver: f.deliver}, Registry: f, Log: slog.New(slog.DiscardHandler),
+			Leads: func() (leads bool) { f.locked(func() { leads = f.leader == node }); return leads }}
+		go r.Run(t.Context())
+	}
+}
+
+func TestKeysThatArriveAreSkippedAndCountsSurviveFaults(t *testing.T) {
+	for seed := range uint64(20) {
+		synctest.Test(t, func(t *testing.T) {
+			f, elections := &flow{newCluster(500), map[int64]time.Time{}}, rand.New(rand.NewPCG(seed, 1))
+			for position := int64(405); position < 500; position += 10 {
+				f.arrivals[position] = time.Now().Add(5 * time.Second)
+			}
+			f.start(t, 20)
+			f.locked(func() { f.faults = rand.New(rand.NewPCG(seed, 2)) })
+			for range 20 {
+				time.Sleep(time.Duration(elections.IntN(5000)) * time.Millisecond)
+				f.locked(func() { f.leader = elections.IntN(3) })
+			}
+			j := f.after(t, 10*time.Minute, "done 440")
+			if j.Counts != (Counts{Replayed: 440, Missing: 50, Arrived: 10}) || j.Selected != 500 || j.Incomplete {
+				t.Errorf("seed %d: got %+v", seed, j.Replay)
+			}
+		})
+	}
+}
+
+func TestAReplayWaitsForKeysThatAreUnderway(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &flow{newCluster(5), map[int64]time.Time{4: time.Now().Add(8 * time.Second)}}
+		f.messages[3].AppendedMicros, f.messages[4].AppendedMicros = time.Now().UnixMicro()-2, time.Now().UnixMicro()-1
+		f.start(t, 100)
+		f.after(t, 5*time.Second, fmt.Sprint(Running, " ", CauseUnderway, " 2"))
+		if j := f.after(t, time.Minute, "done 3"); j.Counts != (Counts{Replayed: 3, Missing: 1, Arrived: 1}) {
+			t.Errorf("got %+v", j.Counts)
+		}
+	})
+}
