@@ -12,7 +12,7 @@ import (
 
 // Limits of a stack trace that is stored.
 const (
-	maxFrames      = 25 // of the exception, and of its root cause
+	maxFrames      = 25 // of each exception
 	maxStoredStack = 8 << 10
 )
 
@@ -31,7 +31,7 @@ func exceptionOf(a attributes, source, detail string, at int64) *rawError {
 
 // A fingerprint identifies the occurrences of one error.
 type fingerprint struct {
-	path uint64 // a hash of the types in the chain of causes, and of the application's frames
+	path uint64 // a hash of the root cause's type, and of the application's frames
 	text string // the root cause's message without its values
 	// located means that the frames show where the error arose. Those of a Go error show only where it was recorded.
 	located bool
@@ -45,34 +45,23 @@ var genericGoTypes = []string{"errors.errorString", "fmt.wrapError", "fmt.wrapEr
 
 // finish returns the error that is stored, without its ID.
 func (r *rawError) finish() (trail.HandlerError, fingerprint) {
-	chain, java := parseStack(r.stack)
+	chain, java := parseStack(withoutMessage(r.stack, r.message))
 	chain[0].kind, chain[0].message = strings.TrimPrefix(r.kind, "*"), r.message
 	if slices.Contains(genericGoTypes, chain[0].kind) {
 		chain[0].kind = ""
 	}
-	top, cause, root := chain[0], chain[len(chain)-1], ""
-	if java {
-		root = rootPackage(top.frames)
-	}
-	own := cmp.Or(ownFrame(cause.frames, root), ownFrame(top.frames, root), r.logged)
+	top, cause := chain[0], chain[len(chain)-1]
+	own, origin := failingLine(chain, java)
+	own = cmp.Or(own, r.logged)
 	e := trail.HandlerError{Source: r.source, Type: name(top.kind), Place: name(own.place()), AtMicros: r.at,
 		Message: clean(r.message, maxTextBytes, '\n'), Detail: clean(r.detail, maxTextBytes, '\n')}
 	// The root cause's type is parsed from the message and is never masked, so the application's own text must not pass for one.
 	e.Message = strings.ReplaceAll(e.Message, trail.CausedBy, "\ncaused by: ")
-	var stack []string
-	list := func(frames []frame) {
-		for _, f := range frames[:min(len(frames), maxFrames)] {
-			stack = append(stack, f.String())
-		}
-	}
-	list(top.frames)
 	if len(chain) > 1 {
-		stack = append(stack, "Caused by: "+cause.kind)
-		list(cause.frames)
 		e.Message += clean(strings.TrimSuffix(trail.CausedBy+cause.kind+": "+cause.message, ": "), maxTextBytes, '\n')
 	}
-	e.Stack = clean(strings.Join(stack, "\n"), maxStoredStack, '\n')
-	return e, r.fingerprint(chain)
+	e.Stack = clean(storedStack(chain, origin), maxStoredStack, '\n')
+	return e, r.fingerprint(chain, origin)
 }
 
 var (
@@ -89,24 +78,24 @@ func (t *thrown) describesInput() bool {
 }
 
 // fingerprint includes line numbers, because two checks in one method differ in nothing else. A release that moves those lines
-// therefore starts a new group.
-func (r *rawError) fingerprint(chain []thrown) (f fingerprint) {
-	steps, message := []string{r.call, r.logged.function, r.logged.file}, ""
-	for _, t := range chain {
-		steps, message = append(steps, t.kind), cmp.Or(t.message, message)
-		for _, at := range t.frames {
-			step := at.function + " " + at.place()
-			switch {
-			case isLibrary(at):
-				continue
-			case at.isGo():
-				step = generated.ReplaceAllString(at.function, "")
-			default:
-				f.located = true
-			}
-			if !slices.Contains(steps, step) { // the depth of a recursion does not matter
-				steps = append(steps, step)
-			}
+// therefore starts a new group. origin is the index of the exception that has the failing line.
+func (r *rawError) fingerprint(chain []thrown, origin int) (f fingerprint) {
+	steps, message := []string{r.call, r.logged.function, r.logged.file, chain[len(chain)-1].kind}, ""
+	for _, t := range chain[origin:] {
+		message = cmp.Or(t.message, message)
+	}
+	for _, at := range callPath(chain) {
+		step := at.function + " " + at.place()
+		switch {
+		case isLibrary(at):
+			continue
+		case at.isGo():
+			step = generated.ReplaceAllString(at.function, "")
+		default:
+			f.located = true
+		}
+		if !slices.Contains(steps, step) { // the depth of a recursion does not matter
+			steps = append(steps, step)
 		}
 	}
 	if f.located { // the stack is more precise than the place of the logger's call

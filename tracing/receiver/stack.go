@@ -3,6 +3,7 @@ package receiver
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -12,6 +13,7 @@ import (
 const (
 	maxStackLines = 2000
 	maxLineBytes  = 500
+	maxChain      = 32 // exceptions; the outermost and the innermost are kept
 )
 
 type frame struct{ function, file, line string }
@@ -34,19 +36,32 @@ func (f frame) isGo() bool { return strings.HasSuffix(f.file, ".go") }
 type thrown struct {
 	kind, message string
 	frames        []frame
+	shared        int // the number of outer frames that Java has omitted, because the enclosing exception has them too
 }
 
 var (
 	causedBy    = regexp.MustCompile(`^(?:Caused by| +\[cause\]): ([\w.$]+)(?:: (.*))?$`) // Java or Node.js
+	moreFrames  = regexp.MustCompile(`^\t\.\.\. (\d+) (?:more|common frames omitted)`)
 	goFrame     = regexp.MustCompile(`^\t(\S+\.go):(\d+)(?: \+0x\w+)?$`)
 	pythonFrame = regexp.MustCompile(`^ +File "([^"]+)", line (\d+), in (\S+)$`)
 	pythonError = regexp.MustCompile(`^([\w.]+)(?:: (.*))?$`)
 	nodeFrame   = regexp.MustCompile(`^ +at (?:async )?(?:(\S+) \()?([^\s()]+):(\d+):\d+\)?(?: \{)?$`)
 )
 
-// isPythonLink reports whether a line of a Python traceback separates a cause from the exception that it has led to.
-func isPythonLink(line string) bool {
-	return strings.HasPrefix(line, "The above exception was the direct cause") || strings.HasPrefix(line, "During handling of the above exception")
+// The lines of a Python traceback that separate an exception from the next one.
+const (
+	pythonCause   = "The above exception was the direct cause"
+	pythonContext = "During handling of the above exception"
+)
+
+// withoutMessage removes an exception's own message from the start of its Java stack trace. The message may quote the stack trace of
+// another service, whose frames and causes are not this exception's.
+func withoutMessage(stack, message string) string {
+	head, rest, found := strings.Cut(stack, ": "+message)
+	if found && message != "" && !strings.Contains(head, "\n") && strings.HasPrefix(strings.TrimLeft(rest, "\r\n"), "\tat ") {
+		return head + rest
+	}
+	return stack
 }
 
 // parseStack reads a stack trace of Java, Go, Python or Node.js. It returns the exception, followed by its causes.
@@ -67,6 +82,8 @@ var groupMargin = regexp.MustCompile(`(?m)^ *\| `)
 
 func parseLines(text string) (chain []thrown, java bool) {
 	chain, previous, python, n := []thrown{{}}, "", false, 0
+	// In Python: whether the current exception arose while the previous one was handled, and the source of its innermost frame.
+	whileHandling, statement := false, ""
 	for line := range strings.Lines(text) {
 		n++
 		if n > maxStackLines {
@@ -81,17 +98,28 @@ func parseLines(text string) (chain []thrown, java bool) {
 				t.frames, java = append(t.frames, frame{javaFunction(function), file, number}), true
 			}
 		} else if m := causedBy.FindStringSubmatch(line); m != nil && (java || len(t.frames) > 0) {
+			chain = slices.Delete(chain, 1, max(1, len(chain)+2-maxChain))
 			chain = append(chain, thrown{kind: m[1], message: m[2]})
+		} else if m := moreFrames.FindStringSubmatch(line); m != nil {
+			t.shared, _ = strconv.Atoi(m[1]) // an absurd number counts as all frames
+		} else if java && len(chain) > 1 && len(t.frames) == 0 && t.message == "" && !strings.HasPrefix(line, "\t") {
+			t.message = strings.TrimSpace(line) // MyBatis starts its messages with a line break
 		} else if m := goFrame.FindStringSubmatch(line); m != nil && strings.HasSuffix(previous, ")") && strings.Contains(previous, "(") {
 			t.frames = append(t.frames, frame{previous[:strings.LastIndexByte(previous, '(')], m[1], m[2]})
 		} else if m := pythonFrame.FindStringSubmatch(line); m != nil {
 			t.frames, python = slices.Insert(t.frames, 0, frame{m[3], m[1], m[2]}), true
+			statement = ""
+		} else if python && pythonFrame.MatchString(previous) && strings.HasPrefix(line, " ") {
+			statement = strings.TrimSpace(line)
 		} else if m := nodeFrame.FindStringSubmatch(line); m != nil {
 			t.frames = append(t.frames, frame{m[1], m[2], m[3]})
 		} else if m := pythonError.FindStringSubmatch(line); m != nil && python && t.kind == "" {
 			t.kind, t.message = m[1], m[2]
-		} else if python && isPythonLink(line) {
-			chain = append(chain, thrown{})
+			if whileHandling && !wraps(t, &chain[len(chain)-2], statement) {
+				chain = chain[len(chain)-1:]
+			}
+		} else if python && (strings.HasPrefix(line, pythonCause) || strings.HasPrefix(line, pythonContext)) {
+			chain, whileHandling = append(chain, thrown{}), strings.HasPrefix(line, pythonContext)
 		}
 		previous = line
 	}
@@ -99,6 +127,17 @@ func parseLines(text string) (chain []thrown, java bool) {
 		slices.Reverse(chain)
 	}
 	return chain, java
+}
+
+// wraps reports whether a Python exception stands for the one during whose handling it arose. Otherwise the application's except block
+// has a bug of its own. statement is the source line that has raised it, if that is known.
+func wraps(t, handled *thrown, statement string) bool {
+	if len(t.frames) == 0 || len(handled.frames) == 0 {
+		return true
+	}
+	raiser, catcher := t.frames[0], handled.frames[len(handled.frames)-1]
+	inExceptBlock := raiser.function == catcher.function && raiser.file == catcher.file
+	return isLibrary(catcher) || inExceptBlock && (statement == "" || strings.HasPrefix(statement, "raise"))
 }
 
 // javaFunction removes the module and the class loader from a method's name.
@@ -110,31 +149,3 @@ func javaFunction(name string) string {
 }
 
 func isLibrary(f frame) bool { return trail.IsLibraryFrame(f.function, f.file) }
-
-// helperFile matches the usual names of the files that throw on behalf of their callers.
-var helperFile = regexp.MustCompile(`(?:Assert|Assertion|Exception|Error|Precondition|^Check|^Ensure|^Require|^Validate)s?(?:Utils?|Helper)?\.(?:java|kt):`)
-
-// ownFrame returns the innermost frame in the application's own code, if possible outside a helper that only throws. In Java that is
-// the code in the same top-level package as the handler, which also rules out the libraries that the handler calls.
-func ownFrame(frames []frame, root string) (own frame) {
-	for _, f := range frames {
-		switch {
-		case isLibrary(f) || !strings.HasPrefix(f.function, root):
-		case !helperFile.MatchString(f.place()):
-			return f
-		case own.file == "":
-			own = f
-		}
-	}
-	return own
-}
-
-// rootPackage returns the first two names of the package of the outermost frame outside libraries, such as "com.example.".
-func rootPackage(frames []frame) string {
-	for _, f := range slices.Backward(frames) {
-		if names := strings.Split(f.function, "."); !isLibrary(f) && len(names) > 2 { // the last two are the class and the method
-			return strings.Join(names[:min(2, len(names)-2)], ".") + "."
-		}
-	}
-	return ""
-}

@@ -14,6 +14,9 @@ var libraryFunctions = []string{"java.", "javax.", "jakarta.", "jdk.", "sun.", "
 	"org.postgresql.", "oracle.", "com.mongodb.", "redis.clients.", "io.lettuce.", "org.redisson.",
 	"runtime.", "runtime/", "go.opentelemetry.io/", "github.com/apache/"}
 
+// generatedNames lists the parts of the class names of proxies. Many of those names differ from one process to the next.
+var generatedNames = []string{"$$", "$Proxy", "$HibernateProxy$", "$ByteBuddy$", "DubboProxy", "DubboWrap"}
+
 // libraryDirectories lists where Node.js and Python keep their libraries, whose functions have no such prefixes.
 var libraryDirectories = []string{"/node_modules/", "/site-packages/", "/lib/python"}
 
@@ -33,7 +36,7 @@ func LibraryPath(file string) string {
 
 // IsLibraryFrame reports whether a frame of a stack belongs to a library or to generated code.
 func IsLibraryFrame(function, file string) bool {
-	generated := strings.Contains(function, "$$") || strings.Contains(function, "$Proxy")
+	generated := slices.ContainsFunc(generatedNames, func(part string) bool { return strings.Contains(function, part) })
 	known := slices.ContainsFunc(libraryFunctions, func(prefix string) bool { return strings.HasPrefix(function, prefix) })
 	return generated || known || LibraryPath(file) != ""
 }

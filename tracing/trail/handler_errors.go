@@ -18,7 +18,7 @@ const (
 
 // A HandlerError is an error that an application has reported.
 type HandlerError struct {
-	// Errors of one service have the same ID if their causes, the application's frames and the fixed words of their messages are equal.
+	// Errors of one service have the same ID if their root causes, the application's frames and the fixed words of their messages are equal.
 	ID string `json:"id"`
 	// thrown, logged, status (of the handler's span), call (a failed call) or text (a log record without an exception)
 	Source    string `json:"source"`
@@ -61,10 +61,11 @@ func (e *HandlerError) Mask() { e.Message, e.Detail, e.Masked = "", "", true }
 // Title returns the error's root cause in one line, such as "IllegalStateException: no rate for CHF".
 func (e *HandlerError) Title() string {
 	kind, text := e.RootCause()
-	kind = cmp.Or(kind, e.CauseType, e.Type)
-	kind = kind[strings.LastIndexByte(kind, '.')+1:]
-	own, _, _ := strings.Cut(e.Message, CausedBy)
-	text = FirstLine(cmp.Or(text, own))
+	if kind = cmp.Or(kind, e.CauseType); kind == "" { // a wrapper's text must not pass for that of a cause without one
+		kind = e.Type
+		text, _, _ = strings.Cut(e.Message, CausedBy)
+	}
+	kind, text = kind[strings.LastIndexByte(kind, '.')+1:], FirstLine(text)
 	switch {
 	case kind != "" && text != "":
 		return kind + ": " + text
@@ -96,9 +97,12 @@ type ListenerFailure struct {
 	Attempt   int // from 1
 }
 
+// ListenerFailurePrefix starts the text of a ListenerFailure.
+const ListenerFailurePrefix = "consume message failed. messageId:"
+
 // ParseListenerFailure parses the text of a log record.
 func ParseListenerFailure(text string) (f ListenerFailure, ok bool) {
-	rest, ok := strings.CutPrefix(text, "consume message failed. messageId:")
+	rest, ok := strings.CutPrefix(text, ListenerFailurePrefix)
 	if !ok {
 		return f, false
 	}
