@@ -18,6 +18,7 @@ var codeSections = []struct {
 	{"Findings about consumer groups", []string{"diagnostics/findings.NoConsumers"}},
 	{"Findings about topics and nodes", []string{"diagnostics/findings.SendsRejected"}},
 	{"Findings about flows", []string{"diagnostics/findings.StepStopped"}},
+	{"Findings about the errors of handlers", []string{"diagnostics/findings.AckedWithError"}},
 	{"Findings about missing topics", []string{"diagnostics/findings.TopicMissing"}},
 	{"Gaps in the trail", []string{"tracing/trail.GapLost"}},
 	{"Reasons for an unknown outcome", []string{"tracing/trail/fate.ThenSkipped", "tracing/trail/fate.LeaseEnded"}},

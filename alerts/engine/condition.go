@@ -29,9 +29,16 @@ type reading struct {
 	known bool
 	// unsure makes a comparison that holds uncertain, and atLeast one that does not.
 	unsure, atLeast bool
+	present         present // set for a measure over a window
 }
 
 func valueOf[T int | int64 | float64](v T) reading { return reading{value: float64(v), known: true} }
+
+// with returns r with the newest part of its window.
+func (r reading) with(p present) reading {
+	r.present = p
+	return r
+}
 
 func yesIf(yes bool) reading {
 	if yes {
@@ -77,7 +84,7 @@ func (l *evaluation) find(r *rules.Rule, threshold float64) (found []Finding) {
 			matches = matches && (holds || got.atLeast)
 			f.Unsure = f.Unsure || got.unsure || !holds
 			if i == 0 && !r.Value.YesNo {
-				f.Value = got.value
+				f.Value, f.present = got.value, got.present
 			}
 		}
 		if matches {

@@ -129,6 +129,7 @@ func (b *Book) prolongIncidents(at int64) {
 			if sameSubject(first, next) &&
 				(next.Episode.ID == first.Episode.ID || next.Fired >= first.Fired && next.partOf(first)) {
 				first.Kept, first.Seen = at, at
+				first.followPresent(present{})
 				first.setEpisode(next.Episode)
 			}
 		}

@@ -59,7 +59,7 @@ func discardedTransactions(l *evaluation, _ *target, m *rules.Measure) reading {
 		return reading{}
 	}
 	series := fmt.Sprint("given-up/", len(l.Brokers)) // the total also falls when a broker group is removed
-	return valueOf(l.trends.increase(series, m.Window, float64(l.Halves.GivenUp), false))
+	return valueOf(l.trends.increase(series, m.Window, float64(l.Halves.GivenUp), false)).with(l.trends.present(series))
 }
 
 func discardedEvidence(l *evaluation, _ *target) func() Frozen {
@@ -98,6 +98,15 @@ func (l *evaluation) countSends(name string, count func(*Sends) uint64) (sum flo
 	return sum
 }
 
+// presentSends is like countSends for currentWindow, and must be called after it.
+func (l *evaluation) presentSends(name string) present {
+	names := make([]string, len(l.Nodes))
+	for i := range l.Nodes {
+		names[i] = name + "/" + l.Nodes[i].Name
+	}
+	return l.trends.present(names...)
+}
+
 // ofSends returns the reader of the share of all sends that count selects.
 func ofSends(name string, count func(*Sends) uint64) reader {
 	counts := func(l *evaluation) (some, all float64) {
@@ -105,7 +114,10 @@ func ofSends(name string, count func(*Sends) uint64) reader {
 	}
 	return reader{
 		kind: theCluster,
-		read: func(l *evaluation, _ *target, _ *rules.Measure) reading { return shareOf(counts(l)) },
+		read: func(l *evaluation, _ *target, _ *rules.Measure) reading {
+			share := shareOf(counts(l))
+			return share.with(l.presentSends(name).shareOf(l.presentSends("sends")))
+		},
 		evidence: func(l *evaluation, _ *target) func() Frozen {
 			some, all := counts(l)
 			return freezeFacts(Fact{Name: "sends", Value: all, Unit: UnitCount}, Fact{Name: name, Value: some, Unit: UnitCount})

@@ -35,8 +35,8 @@ var groupReaders = map[*rules.Measure]reader{
 	rules.Deliveries:      {read: deliveries},
 	rules.RetryShare:      {kind: eachGroupIn(groupsWithRetries), read: retryShare, evidence: groupEvidence},
 
-	rules.DeadLetters:             ofDeadLetters(func(recent, _ float64) float64 { return recent }),
-	rules.DeadLetterRate:          ofDeadLetters(func(_, latest float64) float64 { return latest / inspect.DeadLatest.Minutes() }),
+	rules.DeadLetters:             ofDeadLetters(recentDeadLetters),
+	rules.DeadLetterRate:          ofDeadLetters(deadLetterRate),
 	rules.UntilDeadLetterDeletion: ofGroup(untilDeadLetterDeletion),
 }
 
@@ -114,16 +114,28 @@ func groupsWithRetries(n *Node) iter.Seq2[string, groupCount] {
 func deletedUnread(l *evaluation, t *target, m *rules.Measure) reading {
 	sum := 0.0
 	for _, c := range t.counts {
-		sum += l.trends.increase("unread/"+c.node+"/"+t.name, m.Window, c.all,
+		sum += l.trends.increase(c.series("unread", t.name), m.Window, c.all,
 			l.At.Sub(l.trends.lastReport[c.node]) < m.Window)
 	}
-	return valueOf(sum)
+	return valueOf(sum).with(l.trends.present(t.series("unread")...))
+}
+
+// series returns the names of the trends of one of the group's counters, one for each node.
+func (t *target) series(counter string) (names []string) {
+	for _, c := range t.counts {
+		names = append(names, c.series(counter, t.name))
+	}
+	return names
+}
+
+func (c *groupCount) series(counter, group string) string {
+	return counter + "/" + c.node + "/" + group
 }
 
 func deliveries(l *evaluation, t *target, m *rules.Measure) reading {
 	sum := 0.0
 	for _, c := range t.counts {
-		sum += l.trends.increase("out/"+c.node+"/"+t.name, m.Window, c.all, false)
+		sum += l.trends.increase(c.series("out", t.name), m.Window, c.all, false)
 	}
 	return valueOf(sum)
 }
@@ -131,9 +143,12 @@ func deliveries(l *evaluation, t *target, m *rules.Measure) reading {
 func retryShare(l *evaluation, t *target, m *rules.Measure) reading {
 	retries, all := 0.0, deliveries(l, t, m).value
 	for _, c := range t.counts {
-		retries += l.trends.increase("retries/"+c.node+"/"+t.name, m.Window, c.which, false)
+		retries += l.trends.increase(c.series("retries", t.name), m.Window, c.which, false)
 	}
-	return shareOf(retries, all)
+	if retries == 0 { // most groups
+		return shareOf(0, all)
+	}
+	return shareOf(retries, all).with(l.trends.present(t.series("retries")...).shareOf(l.trends.present(t.series("out")...)))
 }
 
 func shareOf(part, all float64) reading {
@@ -162,6 +177,9 @@ func backlogGrowth(l *evaluation, t *target, m *rules.Measure) (r reading) {
 	r.value, r.known = l.trends.slope("backlog/"+t.name, m.Window, m.History, float64(t.group.LagMessages))
 	if len(t.group.Pauses) > 0 || t.group.PastPauses.LastEnd(l.At.UnixMilli()) > l.At.Add(-m.Window).UnixMilli() {
 		return reading{}
+	}
+	if r.value > 0 {
+		r.present = l.trends.presentSlope("backlog/"+t.name, r.value)
 	}
 	return r
 }
@@ -215,10 +233,35 @@ func unwindowed(g *Group) bool {
 	return slices.ContainsFunc(g.Dead, func(d inspect.Dead) bool { return d.Total > 0 && !d.Windowed })
 }
 
-// ofDeadLetters returns the reader of a measure that is derived from the results of countDeadLetters.
-func ofDeadLetters(derive func(recent, latest float64) float64) reader {
+// presentDeadLetters counts a group's dead letters within currentWindow. The result is unknown if a node is too old to report them.
+func presentDeadLetters(g *Group) (p present) {
+	for _, d := range g.Dead {
+		if d.Recent > 0 && d.NewestAt == 0 {
+			return present{}
+		}
+		p.value, p.last = p.value+float64(d.Current), max(p.last, d.NewestAt)
+	}
+	return p
+}
+
+func recentDeadLetters(g *Group) reading {
+	recent, _ := countDeadLetters(g)
+	return valueOf(recent).with(presentDeadLetters(g))
+}
+
+func deadLetterRate(g *Group) reading {
+	_, latest := countDeadLetters(g)
+	p := presentDeadLetters(g)
+	p.value /= currentWindow.Minutes()
+	return valueOf(latest / inspect.DeadLatest.Minutes()).with(p)
+}
+
+// ofDeadLetters returns the reader of a measure that is derived from a group's counts of dead letters.
+func ofDeadLetters(read func(*Group) reading) reader {
 	r := ofGroup(func(_ *evaluation, g *Group) reading {
-		return reading{value: derive(countDeadLetters(g)), known: true, atLeast: unwindowed(g)}
+		got := read(g)
+		got.atLeast = unwindowed(g)
+		return got
 	})
 	r.windowedAtSource = true
 	return r

@@ -41,7 +41,10 @@ var nodeReaders = map[*rules.Measure]reader{
 	rules.FilesUsed: withoutLeader(eachFileLimit, limitFacts, limitUsed),
 	rules.ClosedConnections: {kind: eachNode, leaderless: true,
 		read: func(l *evaluation, t *target, m *rules.Measure) reading {
-			return valueOf(l.closedConnections(t.node) / m.Window.Seconds())
+			rate := l.closedConnections(t.node) / m.Window.Seconds()
+			p := l.trends.present("closed/" + t.node.Name)
+			p.value /= currentWindow.Seconds()
+			return valueOf(rate).with(p)
 		},
 		evidence: func(l *evaluation, t *target) func() Frozen {
 			return freezeFacts(Fact{Name: "closed", Value: l.closedConnections(t.node), Unit: UnitCount})
@@ -222,7 +225,8 @@ func (l *evaluation) closedConnections(n *Node) float64 {
 }
 
 func trailRowsLost(l *evaluation, t *target, m *rules.Measure) reading {
-	return valueOf(l.trends.increase("lossy/"+t.node.Name, m.Window, float64(t.node.Trail.RowsNotRecorded), false))
+	series := "lossy/" + t.node.Name
+	return valueOf(l.trends.increase(series, m.Window, float64(t.node.Trail.RowsNotRecorded), false)).with(l.trends.present(series))
 }
 
 func trailFacts(of *target) func() Frozen {

@@ -22,6 +22,7 @@ type Finding struct {
 	setting  *Setting  // replaces the rule's, if an override applies to the subject
 	user     *UserRule // set by a rule that a user wrote
 	episode  *Episode  // set if a finding of live diagnosis raised it
+	present  present   // the newest part of the window, if Value is measured over one
 	since    int64     // the start of that finding, in Unix ms
 }
 
@@ -80,6 +81,9 @@ func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) 
 				a.Kept = at
 			}
 			a.countReturns(at)
+			if a.Seen != at {
+				a.followAbsence(at)
+			}
 		}
 		// A resolution waits while the next outage may be starting.
 		relapsing := a.State == Firing && a.Episode != nil && diagnosis.Rates[a.Labels["consumer_group"]].Faltering
@@ -199,6 +203,7 @@ func (b *Book) newAlert(rule string, labels map[string]string, at int64) *Alarm 
 func (b *Book) update(a *Alarm, s *Setting, f *Finding, at int64) bool {
 	a.Seen, a.Value, a.Threshold, a.User = at, f.Value, s.Threshold, f.user
 	a.recheckUntil = 0
+	a.followPresent(f.present)
 	a.setEpisode(f.episode)
 	if a.State == Firing && a.Rule == findings.AlertIncident && a.Level == "" && s.Severity == rules.Critical { // it has become worse
 		a.Level, b.dirty = string(s.Severity), true

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,6 +17,17 @@ import (
 
 // Title names the problem in a few words.
 func (a *Alarm) Title(l catalog.Locale) string {
+	if !a.HasEnded() {
+		return a.presentTitle(l)
+	}
+	past := rules.Text.Text(l, a.Rule+".past-title", nil)
+	if a.Episode != nil {
+		past = rules.Text.Text(l, "episode."+a.Episode.Values["title"]+".past", nil)
+	}
+	return cmp.Or(past, rules.Text.Text(l, "ended-title", catalog.Values("text", a.presentTitle(l))))
+}
+
+func (a *Alarm) presentTitle(l catalog.Locale) string {
 	if a.User != nil {
 		return cmp.Or(a.User.Rule.Title, a.User.Rule.Name)
 	}
@@ -37,7 +49,11 @@ func (a *Alarm) Title(l catalog.Locale) string {
 // TitleOf names the problem of the finding with the given values, or returns "" if the title of its rule applies. A rule
 // covers several kinds of findings, and its own title is not true of all of them.
 func TitleOf(l catalog.Locale, values map[string]string) string {
-	return rules.Text.Text(l, "episode."+values["title"], nil)
+	code := "episode." + values["title"]
+	if values[findings.LastAt] != "" && rules.Text.Has(code+".past") {
+		code += ".past"
+	}
+	return rules.Text.Text(l, code, nil)
 }
 
 // Meaning explains the usual causes and consequences of the alert. It may be empty.
@@ -45,6 +61,9 @@ func (a *Alarm) Meaning(l catalog.Locale) string {
 	r, ok := rules.Find(a.Rule)
 	if !ok || a.Episode != nil { // the finding already includes the cause
 		return ""
+	}
+	if a.HasEnded() {
+		return cmp.Or(rules.Text.Text(l, a.Rule+".past-meaning", nil), r.Meaning(l))
 	}
 	return r.Meaning(l)
 }
@@ -92,15 +111,34 @@ func (a *Alarm) Summary(l catalog.Locale) string {
 		}
 		return title
 	}
+	if a.User != nil && a.User.Finding != "" {
+		values := a.User.Values
+		if a.HasEnded() {
+			values = findings.AsOf(values, a.Seen*1000)
+		}
+		return (&Episode{Code: a.User.Finding, Values: values}).Finding(l, a.State == Resolved).Title
+	}
+	values := catalog.Values("text", a.measured(l), "endedAt", a.Ended*1000)
+	switch {
+	case a.HasEnded() && a.LastEvent != 0:
+		return rules.Text.Text(l, "ended-in-window", values)
+	case a.HasEnded():
+		return rules.Text.Text(l, "ended", values)
+	}
+	return values["text"]
+}
+
+// measured states the last value that matched the alert's rule, in the past tense if the problem has ended.
+func (a *Alarm) measured(l catalog.Locale) string {
 	code := a.Rule + ".summary"
 	if a.User != nil {
-		if a.User.Finding != "" {
-			return (&Episode{Code: a.User.Finding, Values: a.User.Values}).Finding(l, a.State == Resolved).Title
-		}
 		code = "user." + a.User.Rule.Signal + a.User.Rule.Event + ".summary"
 	}
 	if a.Rule == "unread-deleted-soon" && a.Value < imminentSeconds {
 		code = a.Rule + ".imminent"
+	}
+	if past := a.Rule + ".past-summary"; a.Ended != 0 && rules.Text.Has(past) {
+		code = past
 	}
 	if !rules.Text.Has(code) {
 		return a.Rule
@@ -116,6 +154,9 @@ func (a *Alarm) Summary(l catalog.Locale) string {
 	if total := a.Lost[findings.Expired]; a.Rule == "unread-deleted" && float64(total) > a.Value {
 		code, values = a.Rule+".total", catalog.Values("value", total)
 	}
+	if a.Ended != 0 {
+		values["ended"] = "true"
+	}
 	maps.Copy(values, a.Labels)
 	if a.User != nil {
 		values["tag"], values["window"] = a.User.Rule.Tag, a.User.Rule.Window
@@ -127,10 +168,16 @@ func (a *Alarm) Summary(l catalog.Locale) string {
 
 func percent(share float64) string { return strconv.FormatFloat(share*100, 'g', 4, 64) + "%" }
 
+// rulesWithLastingSteps lists the rules whose first step repairs the harm, and so still applies when the problem has ended.
+var rulesWithLastingSteps = []string{"unread-deleted", "transaction-given-up", "trail-lossy"}
+
 // FirstStep returns the rule's first step, or more specific advice if the group's consumers and queues are known.
 func (a *Alarm) FirstStep(l catalog.Locale) string {
 	if a.User != nil {
 		return a.User.Rule.FirstStep
+	}
+	if a.HasEnded() && !slices.Contains(rulesWithLastingSteps, a.Rule) {
+		return cmp.Or(rules.Text.Text(l, a.Rule+".past-step", a.Labels), rules.Text.Text(l, "ended-step", nil))
 	}
 	if a.Episode != nil {
 		return a.Episode.Finding(l, false).Next.Text

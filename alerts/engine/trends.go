@@ -25,6 +25,7 @@ type series struct {
 	points []point // oldest first
 	total  float64 // a counter's total increase, across resets
 	last   float64
+	rises  []rise // of a counter; see addRise
 }
 
 type point struct {
@@ -92,9 +93,11 @@ func (s *series) add(p point) {
 // means that a counter without a series is known to have been 0 at the previous evaluation.
 func (t *Trends) increase(name string, window time.Duration, value float64, startsAtZero bool) float64 {
 	s := t.getSeries(name, window)
-	switch {
-	case s == nil:
+	if s == nil {
 		return 0
+	}
+	before := s.total
+	switch {
 	case len(s.points) == 0 && startsAtZero:
 		s.add(point{t.now, 0})
 		s.total = value
@@ -103,6 +106,9 @@ func (t *Trends) increase(name string, window time.Duration, value float64, star
 		s.total += value - s.last
 	default:
 		s.total += value // the counter was reset
+	}
+	if s.total > before {
+		s.addRise(rise{t.now, s.total - before})
 	}
 	s.last = value
 	s.add(point{t.now, s.total})

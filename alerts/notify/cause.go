@@ -26,8 +26,9 @@ func (w *wording) sharedCause(l catalog.Locale, a *engine.Alarm) {
 	c := a.Cause
 	values := catalog.Values("name", escape(c.Name), "who", w.who, "summary", w.summary)
 	var listed []string
+	isOver := a.State == engine.Resolved || a.HasEnded()
 	switch {
-	case c.Kind == engine.CauseApplication && (a.State == engine.Resolved || a.Rule != findings.AlertOffline):
+	case c.Kind == engine.CauseApplication && (isOver || a.Rule != findings.AlertOffline):
 		w.who, listed = templates.Text(l, "who.application-part", values), relatedAlerts(l, a)
 	case c.Kind == engine.CauseApplication:
 		backlog := 0.0
@@ -39,7 +40,7 @@ func (w *wording) sharedCause(l catalog.Locale, a *engine.Alarm) {
 		w.harm = templates.Text(l, "application-harm", catalog.Values("backlog", int64(backlog), "count", len(listed)))
 		values["harm"] = w.harm
 		w.summary, w.next = templates.Text(l, "application-summary", values), templates.Text(l, "application-next", values)
-	case a.State == engine.Resolved:
+	case isOver:
 	default:
 		if c.Name != subjectName(a) {
 			confidence := findings.Confirmed

@@ -67,7 +67,7 @@ func newStory(l catalog.Locale, f *findings.Finding) *story {
 	if s.subject == "" {
 		s.subject, s.pronoun = s.values["topic"], "this-topic"
 	}
-	if s.values["staleAt"] != "" {
+	if s.values["staleAt"] != "" || s.values[findings.LastAt] != "" {
 		s.values["ended"] = "true"
 	}
 	s.values["delayText"] = findings.Texts.Text(l, s.values["delay"], nil) // a phrase of the other section
@@ -100,6 +100,9 @@ func (s *story) harm() (harm, summary string) {
 		more = s.first(deadlines)
 	}
 	addition := s.render("harm.", more)
+	if s.values[findings.LastAt] != "" {
+		addition = sentences(s.l, addition, s.render("harm.", "last-at"))
+	}
 	return s.dated(sentences(s.l, harm, addition)), s.dated(sentences(s.l, summary, addition))
 }
 
@@ -118,11 +121,18 @@ func (s *story) cause(stated string) string {
 		stated = ""
 	}
 	code, confidence := s.f.Cause.Code, s.f.Cause.Confidence
+	confirmed := except(confirmedCauses, stated)
+	if s.values[findings.ErrorIsMinor] != "" {
+		confirmed = except(except(confirmed, reportedDead), reportedError)
+	}
 	if code == "" {
-		code, confidence = s.first(except(confirmedCauses, stated)), findings.Confirmed
+		code, confidence = s.first(confirmed), findings.Confirmed
 	}
 	if code == "" {
 		code, confidence = s.first(except(suspectedCauses, stated)), findings.Suspected
+	}
+	if code == "" { // an error that explains only a part of the failures is not their cause
+		code, confidence = s.first([]string{reportedDead, reportedError}), "partial"
 	}
 	if code == "" {
 		return ""

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -85,8 +86,9 @@ func (o *Options) text(a *engine.Alarm, w wording) string {
 		code = "resolved"
 	}
 	utc, since := catalog.Locale{}, began(a)
+	until := max(since, cmp.Or(a.Ended, a.Seen))
 	return templates.Text(o.Locale, code, catalog.Values("state", o.state(a, &w), "who", w.who, "team", w.team,
 		"harm", sentences(o.Locale, w.harm, w.impact), "related", w.related, "cause", w.cause, "next", w.next, "runbook", w.runbook,
 		"outcome", w.outcome, "resolved", utc.Time(a.Resolved*1000),
-		"since", utc.Time(since*1000), "until", utc.Time(a.Seen*1000), "lasted", time.Duration(a.Seen-since)*time.Millisecond))
+		"since", utc.Time(since*1000), "until", utc.Time(until*1000), "lasted", time.Duration(until-since)*time.Millisecond))
 }

@@ -67,7 +67,7 @@ func (o *Options) wording(a *engine.Alarm, now *live) wording {
 // the tags and the handlers' reports that the alert does not store.
 func (w *wording) episode(l catalog.Locale, a *engine.Alarm, now *live) {
 	f := a.Episode.Finding(l, false)
-	if current := now.find(a); current != nil {
+	if current := now.find(a); current != nil && !a.HasEnded() {
 		f = *current
 	}
 	s := newStory(l, &f)
@@ -81,7 +81,16 @@ func (w *wording) episode(l catalog.Locale, a *engine.Alarm, now *live) {
 		w.cause = unknownCause(l, now, s.clue())
 	}
 	w.harm = sentences(l, w.harm, cameBack(l, a, "came-back"))
-	w.title = cmp.Or(engine.TitleOf(l, f.Values), w.title)
+	if !a.HasEnded() {
+		w.title = cmp.Or(engine.TitleOf(l, f.Values), w.title)
+		return
+	}
+	w.harm = sentences(l, w.harm, templates.Text(l, "ended-at", catalog.Values("endedAt", a.Ended*1000)))
+	w.next = cmp.Or(templates.Text(l, "left."+lossyProblem(a), subjectValues(a)), a.FirstStep(l))
+}
+
+func subjectValues(a *engine.Alarm) map[string]string {
+	return catalog.Values("group", escape(a.Labels["consumer_group"]), "topic", escape(a.Labels["topic"]))
 }
 
 // cameBack says how often the alert's problem has returned, or returns "". It explains figures that cover less time than the alert.
@@ -102,6 +111,9 @@ var consequenceRules = []string{"unread-deleted", "unread-deleted-soon", "ordere
 // its next step, so that the text has one set of figures.
 func (w *wording) rule(l catalog.Locale, a *engine.Alarm, now *live) {
 	w.summary, w.next = a.Summary(l), a.FirstStep(l)
+	if a.Stale && !a.HasEnded() {
+		w.summary = rules.Text.Text(l, "stale", catalog.Values("seenAt", a.Seen*1000, "text", w.summary))
+	}
 	w.harm = fullStop(l, w.summary)
 	if !isBuiltIn(a) && a.User == nil { // nothing is known about the rule
 		return
@@ -110,17 +122,23 @@ func (w *wording) rule(l catalog.Locale, a *engine.Alarm, now *live) {
 	if slices.Contains(consequenceRules, a.Rule) {
 		w.impact, usual = cmp.Or(rules.Text.Text(l, a.Rule+".impact", nil), usual), ""
 	}
+	if a.HasEnded() && a.LastEvent == 0 { // these describe the state that has ended
+		w.impact, usual = "", ""
+	}
 	if f := now.find(a); f != nil {
 		s := newStory(l, f)
+		if a.HasEnded() {
+			s.values["ended"] = "true"
+		}
 		w.cause, clue = s.cause(a.Rule), s.clue() // some rules have the name of the statement that they make
-		if f.Cause.Code != "" || s.titleIsCause() || w.next == "" {
+		if hasOwnStep := f.Cause.Code != "" || s.titleIsCause(); hasOwnStep && !a.HasEnded() || w.next == "" {
 			w.next = s.next()
 		}
 	}
 	w.next = cmp.Or(w.next, templates.Text(l, "open-alert", nil))
 	switch certain := a.Rule + ".cause"; {
 	case w.cause != "":
-	case rules.Text.Has(certain):
+	case rules.Text.Has(certain) && !a.HasEnded():
 		w.cause = labelCause(l, findings.Confirmed, rules.Text.Text(l, certain, nil))
 	case usual != "":
 		w.cause = labelCause(l, "usual", usual)
@@ -132,7 +150,7 @@ func (w *wording) rule(l catalog.Locale, a *engine.Alarm, now *live) {
 // resolution renders a resolved alert: its subject's state, the total harm and the follow-up action. It does not repeat the
 // cause, because the last state of an episode often describes the recovery instead.
 func (w *wording) resolution(l catalog.Locale, a *engine.Alarm) {
-	values := catalog.Values("group", escape(a.Labels["consumer_group"]), "topic", escape(a.Labels["topic"]))
+	values := subjectValues(a)
 	var losses, steps []string
 	for _, kind := range engine.LossKinds {
 		if n := a.Lost[kind]; n > 0 {

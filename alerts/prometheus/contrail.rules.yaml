@@ -153,7 +153,7 @@ groups:
           description: Messages arrive faster than the group consumes them. Look up the cause on the group's page. Add consumers only if arrivals rose, processing did not slow down, and there are more queues than consumers.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#group-falls-behind'
-          summary: The backlog of {{ $labels.consumer_group }} is growing by {{ $value | humanize }} messages per second (threshold 1)
+          summary: The backlog of {{ $labels.consumer_group }} grew by {{ $value | humanize }} messages per second in the last 30m (threshold 1)
       - alert: ContrailOrderedQueueBlocked
         expr: max by (cluster, consumer_group, topic) (contrail_group_blocked_seconds) > 60
         for: 1m
@@ -211,7 +211,7 @@ groups:
           description: Consumers are failing, or exceed the time that they have for a message. Open a message of the group's retry topic. Its timeline shows how often it failed and at which client.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#many-retries'
-          summary: '{{ $value | humanizePercentage }} of the deliveries to {{ $labels.consumer_group }} are retries (threshold 5%)'
+          summary: '{{ $value | humanizePercentage }} of the deliveries to {{ $labels.consumer_group }} in the last 10m were retries (threshold 5%)'
       - alert: ContrailDeadLetters
         expr: sum by (cluster, consumer_group) (increase(contrail_group_dead_letters_total[15m])) > 0
         labels:
@@ -229,10 +229,10 @@ groups:
           alarm: many-dead-letters
           severity: critical
         annotations:
-          description: Usually a dependency of the consumers is down, or one of their versions cannot read the messages. Check what the dead letters share. If every message fails, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered.
+          description: Usually a dependency of the consumers is down, or one of their versions cannot read the messages. Check what the dead letters share. If every message is still failing, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#many-dead-letters'
-          summary: '{{ $labels.consumer_group }} is dead-lettering {{ $value | humanize }} messages per minute (threshold 10)'
+          summary: '{{ $labels.consumer_group }} dead-lettered {{ $value | humanize }} messages per minute in the last 5m (threshold 10)'
       - alert: ContrailDeadLettersExpire
         expr: min by (cluster, consumer_group) (contrail_group_dead_letters_deletion_seconds) < 86400
         labels:
@@ -290,7 +290,7 @@ groups:
           description: Brokers are rejecting messages or cannot store them. Errors caused by producers are not counted. Check on the overview that every broker group has a leader and no disk is full.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#sends-fail'
-          summary: '{{ $value | humanizePercentage }} of all sends are failing (threshold 0.5%)'
+          summary: '{{ $value | humanizePercentage }} of all sends in the last 5m failed (threshold 0.5%)'
       - alert: ContrailSendsSlow
         expr: |-
           cluster:contrail_sends_slow:ratio_rate5m > 0.05
@@ -304,7 +304,7 @@ groups:
           description: Log syncs are slow, or a majority of the replicas respond late. Compare the nodes' sync times. One slow disk out of three matters only where its node is the leader.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#sends-slow'
-          summary: '{{ $value | humanizePercentage }} of all sends take longer than 100ms (threshold 5%)'
+          summary: '{{ $value | humanizePercentage }} of all sends in the last 5m took longer than 100ms (threshold 5%)'
       - alert: ContrailSendObjectiveBurns
         expr: |-
           (cluster:contrail_send_errors:ratio_rate1h > 14.4 * 0.001 and cluster:contrail_send_errors:ratio_rate5m > 14.4 * 0.001)
@@ -544,7 +544,7 @@ groups:
           description: Too many clients are connecting, or some send more than they read. Look for the clients' addresses in the node's log.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/clients'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#clients-refused'
-          summary: '{{ $labels.node_id }} is closing {{ $value | humanize }} connections per second because a limit is reached or clients do not read responses (threshold 0)'
+          summary: '{{ $labels.node_id }} closed {{ $value | humanize }} connections per second in the last 5m because a limit was reached or clients did not read responses (threshold 0)'
       - alert: ContrailBackupOld
         expr: time() - max by (cluster) (contrail_backup_last_success_timestamp_seconds) > 93600
         for: 5m

@@ -349,7 +349,7 @@ tests:
               description: Messages arrive faster than the group consumes them. Look up the cause on the group's page. Add consumers only if arrivals rose, processing did not slow down, and there are more queues than consumers.
               page: http://10.0.0.2:8080/groups/billing
               runbook_url: http://10.0.0.2:8080/docs/runbook#group-falls-behind
-              summary: The backlog of billing is growing by 5 messages per second (threshold 1)
+              summary: The backlog of billing grew by 5 messages per second in the last 30m (threshold 1)
   - name: ordered-queue-blocked
     interval: 1m
     input_series:
@@ -525,7 +525,7 @@ tests:
               description: Consumers are failing, or exceed the time that they have for a message. Open a message of the group's retry topic. Its timeline shows how often it failed and at which client.
               page: http://10.0.0.2:8080/groups/billing
               runbook_url: http://10.0.0.2:8080/docs/runbook#many-retries
-              summary: 10% of the deliveries to billing are retries (threshold 5%)
+              summary: 10% of the deliveries to billing in the last 10m were retries (threshold 5%)
   - name: dead-letters
     interval: 1m
     input_series:
@@ -575,10 +575,10 @@ tests:
               consumer_group: billing
               severity: critical
             exp_annotations:
-              description: Usually a dependency of the consumers is down, or one of their versions cannot read the messages. Check what the dead letters share. If every message fails, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered.
+              description: Usually a dependency of the consumers is down, or one of their versions cannot read the messages. Check what the dead letters share. If every message is still failing, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered.
               page: http://10.0.0.2:8080/dlq/billing
               runbook_url: http://10.0.0.2:8080/docs/runbook#many-dead-letters
-              summary: billing is dead-lettering 20 messages per minute (threshold 10)
+              summary: billing dead-lettered 20 messages per minute in the last 5m (threshold 10)
   - name: dead-letters-expire
     interval: 1m
     input_series:
@@ -716,7 +716,7 @@ tests:
               description: Brokers are rejecting messages or cannot store them. Errors caused by producers are not counted. Check on the overview that every broker group has a leader and no disk is full.
               page: http://10.0.0.2:8080/
               runbook_url: http://10.0.0.2:8080/docs/runbook#sends-fail
-              summary: 1% of all sends are failing (threshold 0.5%)
+              summary: 1% of all sends in the last 5m failed (threshold 0.5%)
   - name: sends-slow
     interval: 1m
     input_series:
@@ -747,7 +747,7 @@ tests:
               description: Log syncs are slow, or a majority of the replicas respond late. Compare the nodes' sync times. One slow disk out of three matters only where its node is the leader.
               page: http://10.0.0.2:8080/
               runbook_url: http://10.0.0.2:8080/docs/runbook#sends-slow
-              summary: 10% of all sends take longer than 100ms (threshold 5%)
+              summary: 10% of all sends in the last 5m took longer than 100ms (threshold 5%)
   - name: send-objective-burns
     interval: 1m
     input_series:
@@ -1327,7 +1327,7 @@ tests:
               description: Too many clients are connecting, or some send more than they read. Look for the clients' addresses in the node's log.
               page: http://10.0.0.1:8080/clients
               runbook_url: http://10.0.0.2:8080/docs/runbook#clients-refused
-              summary: n1 is closing 1 connections per second because a limit is reached or clients do not read responses (threshold 0)
+              summary: n1 closed 1 connections per second in the last 5m because a limit was reached or clients did not read responses (threshold 0)
   - name: standby-behind
     interval: 1m
     input_series:

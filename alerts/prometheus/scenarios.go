@@ -95,7 +95,7 @@ var scenarios = []scenario{
 			`rocketmq_consumer_lag_latency_milliseconds{` + fine + `,is_system="false"} 290000x10`,
 			`contrail_group_members{` + fine + `} 1x10`}},
 	{id: "group-falls-behind", at: "45m", labels: ofGroup(),
-		summary: "The backlog of billing is growing by 5 messages per second (threshold 1)", series: []string{
+		summary: "The backlog of billing grew by 5 messages per second in the last 30m (threshold 1)", series: []string{
 			`rocketmq_consumer_lag_messages{` + billing + `,is_system="false"} 0+300x60`,
 			`rocketmq_consumer_lag_messages{` + onHold + `,is_system="false"} 0+300x60`,
 			`contrail_group_paused_messages{` + onHold + `} 0+300x25`, // resumed within the window
@@ -122,7 +122,7 @@ var scenarios = []scenario{
 		summary: "FIFO topics that billing does not consume in order: 2", series: []string{
 			`contrail_group_unordered_topics{` + billing + `} 2x10`, `contrail_group_unordered_topics{` + fine +
 				`} 0x10`}},
-	{id: "many-retries", at: "25m", labels: ofGroup(), summary: "10% of the deliveries to billing are retries (threshold 5%)",
+	{id: "many-retries", at: "25m", labels: ofGroup(), summary: "10% of the deliveries to billing in the last 10m were retries (threshold 5%)",
 		series: []string{
 			`rocketmq_messages_out_total{` + billing + `,is_retry="true"} 0+6x40`, `rocketmq_messages_out_total{` +
 				billing + `,is_retry="false"} 0+54x40`,
@@ -134,7 +134,7 @@ var scenarios = []scenario{
 			`contrail_group_dead_letters_total{` + billing + `,broker_group="a"} 3x5 5x10`,
 			`contrail_group_dead_letters_total{` + fine + `,broker_group="a"} 5x15`}},
 	{id: "many-dead-letters", at: "8m", labels: ofGroup(),
-		summary: "billing is dead-lettering 20 messages per minute (threshold 10)", series: []string{
+		summary: "billing dead-lettered 20 messages per minute in the last 5m (threshold 10)", series: []string{
 			`contrail_group_dead_letters_total{` + billing + `,broker_group="a"} 0+20x15`,
 			`contrail_group_dead_letters_total{` + fine + `,broker_group="a"} 0+5x15`}},
 	{id: "dead-letters-expire", at: "1m", labels: ofGroup(),
@@ -157,10 +157,10 @@ var scenarios = []scenario{
 		summary: "The next scheduled message is 8s overdue (threshold 5s)", series: []string{
 			`contrail_scheduled_late_seconds{cluster="c"} 8x5`, `contrail_scheduled_late_seconds{cluster="fine"} 1x5`}},
 
-	{id: "sends-fail", at: "8m", labels: labels{"cluster": "c"}, summary: "1% of all sends are failing (threshold 0.5%)",
+	{id: "sends-fail", at: "8m", labels: labels{"cluster": "c"}, summary: "1% of all sends in the last 5m failed (threshold 0.5%)",
 		series: sendSeries("c", "system_error", 10, "fine", "message_illegal", 10)},
 	{id: "sends-slow", at: "12m", labels: labels{"cluster": "c"},
-		summary: "10% of all sends take longer than 100ms (threshold 5%)", series: []string{
+		summary: "10% of all sends in the last 5m took longer than 100ms (threshold 5%)", series: []string{
 			`rocketmq_rpc_latency_milliseconds_bucket{cluster="c",request_code="send_message_v2",le="100"} 0+900x20`,
 			`rocketmq_rpc_latency_milliseconds_count{cluster="c",request_code="send_message_v2"} 0+1000x20`,
 			`rocketmq_rpc_latency_milliseconds_bucket{cluster="fine",request_code="send_message",le="100.0"} 0+990x20`,
@@ -247,7 +247,7 @@ var scenarios = []scenario{
 			`process_max_fds{job="contrail",instance="a"} 1000x10`,
 			`process_open_fds{job="other",instance="b"} 900x10`, `process_max_fds{job="other",instance="b"} 1000x10`}},
 	{id: "clients-refused", at: "8m", labels: ofN1(),
-		summary: "n1 is closing 1 connections per second because a limit is reached or clients do not read responses (threshold 0)", series: []string{
+		summary: "n1 closed 1 connections per second in the last 5m because a limit was reached or clients did not read responses (threshold 0)", series: []string{
 			`contrail_connections_total{cluster="c",node_id="n1",outcome="refused"} 0+60x10`,
 			`contrail_connections_total{cluster="c",node_id="n2",outcome="refused"} 7x10`,
 			`contrail_connections_total{cluster="c",node_id="n2",outcome="accepted"} 0+60x10`}},

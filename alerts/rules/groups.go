@@ -59,7 +59,7 @@ var groups = []Rule{
 		Severity: Warning, Hold: 10 * minute,
 		Threshold: 1,
 		Value:     BacklogGrowth,
-		Summary:   `The backlog of {{ $labels.consumer_group }} is growing by {{ $value | humanize }} messages per second (threshold LIMIT)`,
+		Summary:   `The backlog of {{ $labels.consumer_group }} grew by {{ $value | humanize }} messages per second in the last 30m (threshold LIMIT)`,
 		Page:      "/groups/{consumer_group}",
 	},
 	{
@@ -100,7 +100,7 @@ var groups = []Rule{
 		Value:     RetryShare,
 		// The share is meaningless with fewer deliveries.
 		If:      []Comparison{{Measure: Deliveries, Op: AtLeast, Number: 20}},
-		Summary: `{{ $value | humanizePercentage }} of the deliveries to {{ $labels.consumer_group }} are retries (threshold LIMIT)`,
+		Summary: `{{ $value | humanizePercentage }} of the deliveries to {{ $labels.consumer_group }} in the last 10m were retries (threshold LIMIT)`,
 		Page:    "/groups/{consumer_group}",
 	},
 }
@@ -126,7 +126,7 @@ var deadLetters = []Rule{
 		Severity: Critical, Hold: 5 * minute,
 		Threshold: 10,
 		Value:     DeadLetterRate,
-		Summary:   `{{ $labels.consumer_group }} is dead-lettering {{ $value | humanize }} messages per minute (threshold LIMIT)`,
+		Summary:   `{{ $labels.consumer_group }} dead-lettered {{ $value | humanize }} messages per minute in the last 5m (threshold LIMIT)`,
 		Page:      "/dlq/{consumer_group}",
 	},
 	{

@@ -141,7 +141,7 @@ var nodes = []Rule{
 		Unit:    UnitClosed,
 		Hold:    5 * minute,
 		Value:   ClosedConnections,
-		Summary: `{{ $labels.node_id }} is closing {{ $value | humanize }} connections per second because a limit is reached or clients do not read responses (threshold 0)`,
+		Summary: `{{ $labels.node_id }} closed {{ $value | humanize }} connections per second in the last 5m because a limit was reached or clients did not read responses (threshold 0)`,
 		Page:    "/clients",
 	},
 	{

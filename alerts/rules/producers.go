@@ -41,7 +41,7 @@ var sends = []Rule{
 		Threshold: 0.005,
 		Value:     FailedShare,
 		If:        enoughSends,
-		Summary:   `{{ $value | humanizePercentage }} of all sends are failing (threshold LIMIT)`,
+		Summary:   `{{ $value | humanizePercentage }} of all sends in the last 5m failed (threshold LIMIT)`,
 		Page:      "/",
 	},
 	{
@@ -50,7 +50,7 @@ var sends = []Rule{
 		Threshold: 0.05,
 		Value:     SlowShare,
 		If:        enoughSends,
-		Summary:   `{{ $value | humanizePercentage }} of all sends take longer than 100ms (threshold LIMIT)`,
+		Summary:   `{{ $value | humanizePercentage }} of all sends in the last 5m took longer than 100ms (threshold LIMIT)`,
 		Page:      "/",
 	},
 	{

@@ -109,21 +109,33 @@ func (s *Inspect) dead(group string, now time.Time) inspect.Dead {
 		d.Recent += storedSince(q, now.Add(-inspect.DeadRecent))
 		if d.Recent > 0 {
 			d.Latest += storedSince(q, now.Add(-inspect.DeadLatest))
+			d.Current += storedSince(q, now.Add(-inspect.DeadCurrent))
+			d.NewestAt = max(d.NewestAt, newestStoreTime(q))
 		}
 	}
 	return d
 }
 
-// storedSince counts the messages stored in q since the given time. It checks the last message
-// first, which usually avoids a search.
-func storedSince(q *queue.Queue, since time.Time) int64 {
+// newestStoreTime returns the store time of the last message in q, in Unix ms, or 0 if it has none.
+func newestStoreTime(q *queue.Queue) int64 {
 	first, end, _ := q.Bounds()
 	if first == end {
 		return 0
 	}
-	if last, err := q.Rows(nil, end-1, 1); err != nil || len(last) == 0 || last[0].Millis < since.UnixMilli() {
+	last, err := q.Rows(nil, end-1, 1)
+	if err != nil || len(last) == 0 {
 		return 0
 	}
+	return last[0].Millis
+}
+
+// storedSince counts the messages stored in q since the given time. It checks the last message
+// first, which usually avoids a search.
+func storedSince(q *queue.Queue, since time.Time) int64 {
+	if newest := newestStoreTime(q); newest == 0 || newest < since.UnixMilli() {
+		return 0
+	}
+	_, end, _ := q.Bounds()
 	at, err := q.OffsetByTime(since.UnixMilli(), false)
 	if err != nil {
 		return 1

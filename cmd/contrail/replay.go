@@ -180,6 +180,9 @@ func (c *replayClient) start(cmd *cobra.Command, group string, r *api.ReplayRequ
 	for _, code := range p.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", cmp.Or(replayWarnings[code], code))
 	}
+	if mixesErrors(&p) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", mixedErrorsWarning)
+	}
 	var started api.Replay
 	return c.send(cmd, replaysPath(group), p.Request, &started, func(w io.Writer) {
 		fmt.Fprintf(w, "Started replay %s of up to %s to %s. To follow it, run: contrail replay list %[3]s\n", started.ID,
@@ -235,6 +238,7 @@ func printReplayPreview(w io.Writer, group string, p *api.ReplayPreview) {
 	for _, code := range p.Warnings {
 		fmt.Fprintln(w, "Warning:", cmp.Or(replayWarnings[code], code))
 	}
+	printReplayErrors(w, p)
 	if len(p.Consumers) > 0 {
 		fmt.Fprintln(w)
 		writeRow(w, "CONSUMER", "SELECTED", "OFFSETS ACKNOWLEDGED", "FIRST", "LAST")

@@ -1,6 +1,7 @@
 # Alert rules, by their ID in alerts/rules. Every rule has a title, a meaning and a first step. A rule that the nodes
 # evaluate themselves also has a summary, whose values are the alert's labels, {value} and {threshold}. A rule whose cause
 # is always the same also states it. An impact replaces the meaning in notifications, where that would repeat the summary.
+# Once the problem of a firing alert has ended, the value "ended" is set, and the texts whose codes start with "past-" take precedence.
 
 unread-deleted.title:
   en: "Unread messages were deleted"
@@ -25,10 +26,10 @@ unread-deleted-soon.title:
   en: "Unread messages will be deleted soon"
   zh: "未读消息即将被删除"
 unread-deleted-soon.summary:
-  en: "Messages that {consumer_group} has not acknowledged will be deleted in {value:duration} (threshold {threshold:duration})"
+  en: "Messages that {consumer_group} {ended:tense|has|had} not acknowledged {ended:tense|will|were going to} be deleted in {value:duration} (threshold {threshold:duration})"
   zh: "{consumer_group} 尚未确认的消息距过期删除还有 {value:duration}（阈值 {threshold:duration}）"
 unread-deleted-soon.imminent:
-  en: "Messages that {consumer_group} has not acknowledged are at the end of their retention time, and can be deleted at any moment"
+  en: "Messages that {consumer_group} {ended:tense|has|had} not acknowledged {ended:tense|are|were} at the end of their retention time, and {ended:tense|can|could} be deleted at any moment"
   zh: "{consumer_group} 尚未确认的消息已到保留期限，随时可能被删除"
 unread-deleted-soon.meaning:
   en: "The group is so far behind that its oldest unread message has used more than half of its retention time."
@@ -44,7 +45,7 @@ group-offline.title:
   en: "A consumer group with a backlog has no consumers"
   zh: "有堆积的消费组没有消费者"
 group-offline.summary:
-  en: "No consumer of {consumer_group} is connected, and its backlog is {value:count|message|messages} (threshold {threshold:number})"
+  en: "No consumer of {consumer_group} {ended:tense|is|was} connected, and its backlog {ended:tense|is|was} {value:count|message|messages} (threshold {threshold:number})"
   zh: "{consumer_group} 没有在线的消费者，堆积 {value:number} 条消息（阈值 {threshold:number}）"
 group-offline.meaning:
   en: "All consumers of the group have stopped or cannot reach the brokers."
@@ -57,7 +58,7 @@ group-stalled.title:
   en: "Consumers with a backlog acknowledge nothing"
   zh: "有堆积的消费者不再确认消息"
 group-stalled.summary:
-  en: "The consumers of {consumer_group} are connected but have acknowledged nothing for 5 min; the backlog is {value:count|message|messages} (threshold {threshold:number})"
+  en: "The consumers of {consumer_group} {ended:tense|are|were} connected but {ended:tense|have|had} acknowledged nothing for 5 min; the backlog {ended:tense|is|was} {value:count|message|messages} (threshold {threshold:number})"
   zh: "{consumer_group} 的消费者在线，但 5 分钟内没有确认任何消息，堆积 {value:number} 条（阈值 {threshold:number}）"
 group-stalled.meaning:
   en: "The consumers are stuck on their current messages, never acknowledge them, or take more than ten minutes per message."
@@ -70,7 +71,7 @@ group-late.title:
   en: "A consumer group is late"
   zh: "消费组延迟过大"
 group-late.summary:
-  en: "The oldest message that {consumer_group} has not acknowledged is {value:duration} old (threshold {threshold:duration})"
+  en: "The oldest message that {consumer_group} {ended:tense|has|had} not acknowledged {ended:tense|is|was} {value:duration} old (threshold {threshold:duration})"
   zh: "{consumer_group} 最早的未确认消息已等待 {value:duration}（阈值 {threshold:duration}）"
 group-late.meaning:
   en: "The consumers are slower than the producers, or one message is blocking a queue."
@@ -96,7 +97,7 @@ group-falls-behind.title:
   en: "A consumer group is falling behind"
   zh: "消费组的堆积持续增长"
 group-falls-behind.summary:
-  en: "The backlog of {consumer_group} is growing by {value:rate} messages per second (threshold {threshold:rate})"
+  en: "The backlog of {consumer_group} {ended:tense|is|was} growing by {value:rate} messages per second (threshold {threshold:rate})"
   zh: "{consumer_group} 的堆积每秒增长 {value:rate} 条（阈值 {threshold:rate}）"
 group-falls-behind.meaning:
   en: "Messages arrive faster than the group consumes them."
@@ -104,12 +105,18 @@ group-falls-behind.meaning:
 group-falls-behind.first-step:
   en: "Look up the cause on the group's page. Add consumers only if arrivals rose, processing did not slow down, and there are more queues than consumers."
   zh: "请在消费组页面查看原因。只有在流量上升、处理没有变慢且队列数多于消费者数时，才应增加消费者。"
+group-falls-behind.past-title:
+  en: "A consumer group fell behind"
+  zh: "消费组曾出现堆积"
+group-falls-behind.past-meaning:
+  en: "Messages arrived faster than the group consumed them."
+  zh: "当时消息到达的速度超过了消费速度。"
 
 ordered-queue-blocked.title:
   en: "An ordered queue is blocked"
   zh: "顺序队列被阻塞"
 ordered-queue-blocked.summary:
-  en: "A queue of {topic} has been blocked for {consumer_group} for {value:duration} (threshold {threshold:duration})"
+  en: "A queue of {topic} {ended:tense|has|had} been blocked for {consumer_group} for {value:duration} (threshold {threshold:duration})"
   zh: "{consumer_group} 在 {topic} 的一个队列已阻塞 {value:duration}（阈值 {threshold:duration}）"
 ordered-queue-blocked.meaning:
   en: "One message is not being consumed, and all later messages in its queue or message group are waiting."
@@ -122,7 +129,7 @@ subscriptions-differ.title:
   en: "Consumers of a group have different subscriptions"
   zh: "消费组内订阅关系不一致"
 subscriptions-differ.summary:
-  en: "The consumers of {consumer_group} have different subscriptions"
+  en: "The consumers of {consumer_group} {ended:tense|have|had} different subscriptions"
   zh: "{consumer_group} 的消费者订阅关系不一致"
 subscriptions-differ.meaning:
   en: "Some messages may never reach a consumer that wants them."
@@ -135,7 +142,7 @@ client-id-shared.title:
   en: "Two processes use one client ID"
   zh: "两个进程使用同一个客户端 ID"
 client-id-shared.summary:
-  en: "In {consumer_group}, {value:count|client ID is|client IDs are} used by two processes"
+  en: "In {consumer_group}, two processes {ended:tense|share|shared} {value:count|client ID|client IDs}"
   zh: "{consumer_group} 中有 {value:number} 个客户端 ID 被两个进程同时使用"
 client-id-shared.meaning:
   en: "Unless the consumers broadcast or use pop, both processes take the same queues and consume each of their messages twice."
@@ -148,7 +155,7 @@ order-not-kept.title:
   en: "A FIFO topic is not consumed in order"
   zh: "FIFO 主题没有按顺序消费"
 order-not-kept.summary:
-  en: "{consumer_group} does not consume {value:count|FIFO topic|FIFO topics} in order"
+  en: "{consumer_group} {ended:tense|does|did} not consume {value:count|FIFO topic|FIFO topics} in order"
   zh: "{consumer_group} 没有按顺序消费 {value:number} 个 FIFO 主题"
 order-not-kept.meaning:
   en: "Messages of one message group may be consumed concurrently or out of order."
@@ -169,6 +176,18 @@ many-retries.meaning:
 many-retries.first-step:
   en: "Open a message of the group's retry topic. Its timeline shows how often it failed and at which client."
   zh: "打开该组重试主题中的一条消息：其轨迹会说明失败了几次、在哪个客户端。"
+many-retries.past-title:
+  en: "Many deliveries were retries"
+  zh: "曾有大量投递是重试"
+many-retries.past-summary:
+  en: "{value:percent} of the deliveries to {consumer_group} over 10 min were retries (threshold {threshold:percent})"
+  zh: "{consumer_group} 曾在 10 分钟内有 {value:percent} 的投递是重试（阈值 {threshold:percent}）"
+many-retries.past-meaning:
+  en: "Consumers failed, or exceeded the time that they had for a message."
+  zh: "消费者当时消费失败，或处理消息超时。"
+many-retries.past-step:
+  en: "Check whether the retried messages succeeded, wait for another retry or were dead-lettered: contrail review --group {consumer_group}"
+  zh: "确认这些重试的消息是已消费成功、仍在等待重试，还是已进入死信队列：contrail review --group {consumer_group}"
 
 dead-letters.title:
   en: "Messages are being dead-lettered"
@@ -182,6 +201,12 @@ dead-letters.meaning:
 dead-letters.first-step:
   en: "Open one to see each attempt. Resend them once the cause is fixed."
   zh: "打开其中一条，查看每次尝试的经过。修复原因后重新发送。"
+dead-letters.past-title:
+  en: "Messages were dead-lettered"
+  zh: "消费组曾产生死信"
+dead-letters.past-step:
+  en: "Find out what the dead letters share, and resend them once that cause is fixed: contrail dlq errors {consumer_group}"
+  zh: "查看这些死信的共同点，确认原因已修复后再重新发送：contrail dlq errors {consumer_group}"
 
 many-dead-letters.title:
   en: "Many messages are being dead-lettered"
@@ -193,14 +218,26 @@ many-dead-letters.meaning:
   en: "Usually a dependency of the consumers is down, or one of their versions cannot read the messages."
   zh: "通常是消费者依赖的服务不可用，或某个版本的消费者无法解析这些消息。"
 many-dead-letters.first-step:
-  en: "Check what the dead letters share. If every message fails, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered."
+  en: "Check what the dead letters share. If every message is still failing, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered."
   zh: "先看这些死信有什么共同点。若所有消息都失败，则在修复原因之前停止消费者：不投递就不会变成死信。"
+many-dead-letters.past-title:
+  en: "Many messages were dead-lettered"
+  zh: "消费组曾产生大量死信"
+many-dead-letters.past-summary:
+  en: "{consumer_group} dead-lettered {value:rate} messages per minute on average over 5 min (threshold {threshold:rate})"
+  zh: "{consumer_group} 曾在 5 分钟内平均每分钟产生 {value:rate} 条死信（阈值 {threshold:rate}）"
+many-dead-letters.past-meaning:
+  en: "Usually a dependency of the consumers was down, or one of their versions could not read the messages."
+  zh: "通常是消费者依赖的服务当时不可用，或某个版本的消费者无法解析这些消息。"
+many-dead-letters.past-step:
+  en: "Find out what the dead letters share, and resend them once that cause is fixed: contrail dlq errors {consumer_group}"
+  zh: "查看这些死信的共同点，确认原因已修复后再重新发送：contrail dlq errors {consumer_group}"
 
 dead-letters-expire.title:
   en: "Dead letters will be deleted soon"
   zh: "死信即将被删除"
 dead-letters-expire.summary:
-  en: "The oldest dead letter of {consumer_group} will be deleted in {value:duration} (threshold {threshold:duration})"
+  en: "The oldest dead letter of {consumer_group} {ended:tense|will|was going to} be deleted in {value:duration} (threshold {threshold:duration})"
   zh: "{consumer_group} 最早的死信距过期删除还有 {value:duration}（阈值 {threshold:duration}）"
 dead-letters-expire.meaning:
   en: "Retention is about to delete these dead letters. After that they cannot be resent or exported."
@@ -219,7 +256,7 @@ half-message-old.title:
   en: "A transaction has been undecided for a long time"
   zh: "事务长时间未决"
 half-message-old.summary:
-  en: "The oldest half message has waited {value:duration} for its producer's decision (threshold {threshold:duration})"
+  en: "The oldest half message {ended:tense|has|had} waited {value:duration} for its producer's decision (threshold {threshold:duration})"
   zh: "最早的半消息等待生产者提交或回滚已有 {value:duration}（阈值 {threshold:duration}）"
 half-message-old.meaning:
   en: "Its producers are gone or do not respond to transaction checks. The message is not delivered and will eventually be discarded."
@@ -245,7 +282,7 @@ scheduled-late.title:
   en: "Scheduled messages are late"
   zh: "定时消息投递延迟"
 scheduled-late.summary:
-  en: "The next scheduled message is {value:duration} overdue (threshold {threshold:duration})"
+  en: "The next scheduled message {ended:tense|is|was} {value:duration} overdue (threshold {threshold:duration})"
   zh: "下一条定时消息已超过投递时间 {value:duration}（阈值 {threshold:duration}）"
 scheduled-late.meaning:
   en: "More messages are due at once than the broker can store, or its disk is slow. Retries are scheduled messages too."
@@ -266,6 +303,18 @@ sends-fail.meaning:
 sends-fail.first-step:
   en: "Check on the overview that every broker group has a leader and no disk is full."
   zh: "在总览中查看每个 Broker 组是否有主节点、是否有磁盘已满。"
+sends-fail.past-title:
+  en: "Sends failed"
+  zh: "曾有发送失败"
+sends-fail.past-summary:
+  en: "{value:percent} of all sends over 5 min failed (threshold {threshold:percent})"
+  zh: "曾在 5 分钟内有 {value:percent} 的发送失败（阈值 {threshold:percent}）"
+sends-fail.past-meaning:
+  en: "Brokers rejected messages or could not store them. Errors caused by producers are not counted."
+  zh: "Broker 当时拒绝了消息或无法写入。生产者自身造成的错误不计在内。"
+sends-fail.past-step:
+  en: "Look for the reason in the events of that time, and check that the producers have sent the failed messages again."
+  zh: "在当时的事件中查找原因，并确认生产者已重新发送失败的消息。"
 
 sends-slow.title:
   en: "Sends are slow"
@@ -279,6 +328,18 @@ sends-slow.meaning:
 sends-slow.first-step:
   en: "Compare the nodes' sync times. One slow disk out of three matters only where its node is the leader."
   zh: "比较各节点的落盘时间：三个节点中只有一块慢盘时，仅在该节点担任主节点时才有影响。"
+sends-slow.past-title:
+  en: "Sends were slow"
+  zh: "发送曾经变慢"
+sends-slow.past-summary:
+  en: "{value:percent} of all sends over 5 min took longer than 100 ms (threshold {threshold:percent})"
+  zh: "曾在 5 分钟内有 {value:percent} 的发送耗时超过 100 ms（阈值 {threshold:percent}）"
+sends-slow.past-meaning:
+  en: "Log syncs were slow, or a majority of the replicas responded late."
+  zh: "当时日志刷盘较慢，或多数副本响应迟缓。"
+sends-slow.past-step:
+  en: "Compare the nodes' sync times during that period."
+  zh: "对比各节点在那段时间的刷盘耗时。"
 
 send-objective-burns.title:
   en: "The monthly error budget for sends is burning fast"
@@ -324,7 +385,7 @@ node-down.title:
   en: "A node is not responding"
   zh: "节点没有响应"
 node-down.summary:
-  en: "{instance} is not responding, while other nodes are"
+  en: "{instance} {ended:tense|is|was} not responding, while other nodes {ended:tense|are|were}"
   zh: "{instance} 无响应，但仍有其他节点在响应"
 node-down.meaning:
   en: "Its process exited, its machine is gone, or the network is down. Three nodes tolerate the loss of one; after a second, nothing can be stored."
@@ -347,7 +408,7 @@ log-failed.title:
   en: "A node's log failed"
   zh: "节点的日志写入失败"
 log-failed.summary:
-  en: "{node_id} rejects writes because its log failed"
+  en: "{node_id} {ended:tense|rejects|rejected} writes because its log failed"
   zh: "{node_id} 的日志写入失败，已拒绝写入"
 log-failed.meaning:
   en: "A write or fdatasync failed. The process does not retry, because the state of the disk is unknown."
@@ -360,7 +421,7 @@ no-leader.title:
   en: "A broker group has no leader"
   zh: "Broker 组没有主节点"
 no-leader.summary:
-  en: "{broker_group} has no leader and cannot store messages"
+  en: "{broker_group} {ended:tense|has|had} no leader and {ended:tense|cannot|could not} store messages"
   zh: "{broker_group} 没有主节点，无法写入消息"
 no-leader.meaning:
   en: "Fewer than a majority of its replicas can reach each other."
@@ -383,7 +444,7 @@ member-out-of-sync.title:
   en: "A replica is unreachable or far behind"
   zh: "Broker 组有副本离线或远远落后"
 member-out-of-sync.summary:
-  en: "Replica {member} of {broker_group} is out of sync with its leader"
+  en: "Replica {member} of {broker_group} {ended:tense|is|was} out of sync with its leader"
   zh: "{broker_group} 的副本 {member} 与主节点不同步"
 member-out-of-sync.meaning:
   en: "Its node is down, catching up after a restart, or too slow. Until it is back, losing another replica may stop the broker group."
@@ -396,7 +457,7 @@ disk-nearly-full.title:
   en: "A disk is nearly full"
   zh: "磁盘接近写满"
 disk-nearly-full.summary:
-  en: "The disk of {node_id} is {value:percent} full (threshold {threshold:percent})"
+  en: "The disk of {node_id} {ended:tense|is|was} {value:percent} full (threshold {threshold:percent})"
   zh: "{node_id} 的磁盘已使用 {value:percent}（阈值 {threshold:percent}）"
 disk-nearly-full.meaning:
   en: "When it is full, the node rejects sends. Stored messages can still be read."
@@ -409,7 +470,7 @@ disk-filling.title:
   en: "A disk will be full within a day"
   zh: "磁盘将在一天内写满"
 disk-filling.summary:
-  en: "The disk of {node_id} is {value:percent} full, and will be full within 24 h at the rate of the last 6 h"
+  en: "The disk of {node_id} {ended:tense|is|was} {value:percent} full, and {ended:tense|will|was going to} be full within 24 h at the rate of the last 6 h"
   zh: "{node_id} 的磁盘已使用 {value:percent}，按最近 6 小时的速度将在 24 小时内写满"
 disk-filling.meaning:
   en: "More is being stored than retention deletes, or something else is filling the disk."
@@ -422,7 +483,7 @@ log-store-down.title:
   en: "Old messages cannot be offloaded"
   zh: "旧消息无法转存"
 log-store-down.summary:
-  en: "{node_id} cannot write to log.store"
+  en: "{node_id} {ended:tense|cannot|could not} write to log.store"
   zh: "{node_id} 无法写入 log.store"
 log-store-down.meaning:
   en: "Old segments stay on the disk, which fills up. If the store is unreachable, offloaded messages cannot be read either."
@@ -435,7 +496,7 @@ messages-missing.title:
   en: "Long-kept messages are damaged or missing"
   zh: "长期保留的消息损坏或丢失"
 messages-missing.summary:
-  en: "{node_id} cannot read some long-kept messages or dead letters"
+  en: "{node_id} {ended:tense|cannot|could not} read some long-kept messages or dead letters"
   zh: "{node_id} 无法读取部分长期保留的消息或死信"
 messages-missing.meaning:
   en: "A file of messages that outlived their segment is damaged. If no other replica can lead, consumers wait at those messages."
@@ -461,7 +522,7 @@ clock-jumped.title:
   en: "A node's clock jumped"
   zh: "节点时钟发生跳变"
 clock-jumped.summary:
-  en: "The clock of {node_id} jumped, or differs from its log or the other nodes, by {value:duration}"
+  en: "The clock of {node_id} jumped, or {ended:tense|differs|differed} from its log or the other nodes, by {value:duration}"
   zh: "{node_id} 的时钟发生跳变，或与日志或其他节点不一致，相差 {value:duration}"
 clock-jumped.meaning:
   en: "A clock that is ahead delivers scheduled messages early. After it is corrected, store times stay ahead until the clock catches up."
@@ -474,7 +535,7 @@ certificate-expiring.title:
   en: "A certificate is expiring or has expired"
   zh: "证书即将过期或已过期"
 certificate-expiring.summary:
-  en: "The {certificate} certificate of {node_id} has {value:duration} of validity left (threshold {threshold:duration})"
+  en: "The {certificate} certificate of {node_id} {ended:tense|has|had} {value:duration} of validity left (threshold {threshold:duration})"
   zh: "{node_id} 的 {certificate} 证书剩余有效期为 {value:duration}（阈值 {threshold:duration}）"
 certificate-expiring.meaning:
   en: "After the certificate or its CA expires, clients and nodes that verify it cannot open new connections."
@@ -490,7 +551,7 @@ certificate-reload-failed.title:
   en: "A certificate cannot be reloaded"
   zh: "证书无法重新加载"
 certificate-reload-failed.summary:
-  en: "{node_id} cannot load the files of its {certificate} certificate"
+  en: "{node_id} {ended:tense|cannot|could not} load the files of its {certificate} certificate"
   zh: "{node_id} 无法加载 {certificate} 证书的文件"
 certificate-reload-failed.meaning:
   en: "The node still uses the previous certificate, but it may fail to start with these files."
@@ -503,7 +564,7 @@ limit-near.title:
   en: "A limit is nearly reached"
   zh: "接近上限"
 limit-near.summary:
-  en: "{node_id} is at {value:percent} of its limit of {limit} (threshold {threshold:percent})"
+  en: "{node_id} {ended:tense|is|was} at {value:percent} of its limit of {limit} (threshold {threshold:percent})"
   zh: "{node_id} 的 {limit} 已达上限的 {value:percent}（阈值 {threshold:percent}）"
 limit-near.meaning:
   en: "Requests beyond a limit are rejected."
@@ -516,7 +577,7 @@ files-near-limit.title:
   en: "A node is near its open file limit"
   zh: "节点可打开的文件所剩无几"
 files-near-limit.summary:
-  en: "{instance} uses {value:percent} of its limit of open files and connections (threshold {threshold:percent})"
+  en: "{instance} {ended:tense|uses|used} {value:percent} of its limit of open files and connections (threshold {threshold:percent})"
   zh: "{instance} 打开的文件和连接数已达系统上限的 {value:percent}（阈值 {threshold:percent}）"
 files-near-limit.meaning:
   en: "Connections count as files. At the limit, no client can connect and the log cannot open its next segment."
@@ -537,12 +598,24 @@ clients-refused.meaning:
 clients-refused.first-step:
   en: "Look for the clients' addresses in the node's log."
   zh: "在节点日志中查找这些客户端的地址。"
+clients-refused.past-title:
+  en: "Clients were rejected"
+  zh: "客户端曾被拒绝"
+clients-refused.past-summary:
+  en: "{node_id} closed {value:rate} connections per second on average over 5 min, because a limit was reached or clients did not read responses (threshold {threshold:rate})"
+  zh: "{node_id} 曾因达到上限或客户端不读取响应，在 5 分钟内平均每秒关闭 {value:rate} 个连接（阈值 {threshold:rate}）"
+clients-refused.past-meaning:
+  en: "Too many clients connected, or some sent more than they read."
+  zh: "当时连接的客户端过多，或部分客户端只发送不读取。"
+clients-refused.past-step:
+  en: "Look for the clients' addresses in the node's log of that time."
+  zh: "在节点当时的日志中查找这些客户端的地址。"
 
 backup-old.title:
   en: "The newest backup is old"
   zh: "最新备份已过旧"
 backup-old.summary:
-  en: "The newest backup is {value:duration} old (threshold {threshold:duration})"
+  en: "The newest backup {ended:tense|is|was} {value:duration} old (threshold {threshold:duration})"
   zh: "最新备份距今已有 {value:duration}（阈值 {threshold:duration}）"
 backup-old.meaning:
   en: "Backups have stopped or are failing. If all nodes lose their disks, everything since the last backup is lost."
@@ -555,7 +628,7 @@ standby-behind.title:
   en: "The standby site is behind"
   zh: "备站点落后"
 standby-behind.summary:
-  en: "The standby site is {value:duration} behind (threshold {threshold:duration})"
+  en: "The standby site {ended:tense|is|was} {value:duration} behind (threshold {threshold:duration})"
   zh: "备站点落后 {value:duration}（阈值 {threshold:duration}）"
 standby-behind.meaning:
   en: "A site or the link between them is down or too slow. A promotion now would leave out the newer messages."
@@ -581,7 +654,7 @@ trail-down.title:
   en: "The trail is not being written"
   zh: "轨迹没有写入"
 trail-down.summary:
-  en: "The trail of {node_id} is not being written, because its store is unreachable or shipping stopped"
+  en: "The trail of {node_id} {ended:tense|is|was} not being written, because its store {ended:tense|is|was} unreachable or shipping stopped"
   zh: "{node_id} 的消息轨迹没有写入：轨迹存储不可达或写入已停止"
 trail-down.meaning:
   en: "Messages are not affected. Unless the cluster's other trail replica is up, the console lacks newer records. Records that expire before they are written are lost for good."
@@ -597,7 +670,7 @@ trail-behind.title:
   en: "The trail is behind"
   zh: "轨迹写入滞后"
 trail-behind.summary:
-  en: "Records of {node_id} reach the trail's store {value:duration} late (threshold {threshold:duration})"
+  en: "Records of {node_id} {ended:tense|reach|reached} the trail's store {value:duration} late (threshold {threshold:duration})"
   zh: "{node_id} 的消息轨迹写入滞后 {value:duration}（阈值 {threshold:duration}）"
 trail-behind.meaning:
   en: "The store is slow, down, or still catching up. Messages are not affected, but the console shows an older state."
@@ -649,25 +722,34 @@ episode.late: {en: "Messages are waiting too long", zh: "消息等待时间过�
 episode.unfinished: {en: "Messages have been retrying for too long", zh: "消息重试时间过长"}
 episode.work-stopped: {en: "A consumer group completes few or no messages", zh: "消费组几乎没有消费成功的消息"}
 episode.filtered: {en: "A subscription is filtering out messages", zh: "消息被订阅条件过滤"}
+episode.filtered.past: {en: "A subscription filtered out messages", zh: "消息曾被订阅条件过滤"}
 episode.tag-fails: {en: "All messages with one tag are failing", zh: "某个 Tag 的消息全部消费失败"}
 episode.retried: {en: "Messages are failing", zh: "消息消费失败"}
+episode.retried.past: {en: "Messages failed", zh: "消息曾消费失败"}
 episode.lapsed-share: {en: "Messages are not acknowledged in time", zh: "消息未被及时确认"}
+episode.lapsed-share.past: {en: "Messages were not acknowledged in time", zh: "消息曾未被及时确认"}
 episode.dead-lettered: {en: "Messages are being dead-lettered", zh: "消息进入死信队列"}
+episode.dead-lettered.past: {en: "Messages were dead-lettered", zh: "消息曾进入死信队列"}
 episode.skipped: {en: "An offset reset skipped messages", zh: "位点重置跳过了消息"}
 episode.expired: {en: "Unread messages were deleted", zh: "未消费的消息已被删除"}
 episode.unsubscribed: {en: "A consumer group no longer subscribes to a topic", zh: "消费组不再订阅某个主题"}
 episode.refused: {en: "A group's consumers are being rejected", zh: "消费者的请求被拒绝"}
+episode.refused.past: {en: "A group's consumers were rejected", zh: "消费者的请求曾被拒绝"}
 episode.consuming-disabled: {en: "Consuming is disabled for a group", zh: "消费组的消费已被禁用"}
 episode.rate-limited: {en: "Messages are waiting for a rate limit", zh: "消息因限流而等待"}
 episode.subscriptions-differ: {en: "Consumers of a group have different subscriptions", zh: "消费组的订阅关系不一致"}
 episode.look-ahead-full: {en: "Busy message groups are holding up the others", zh: "繁忙的消息组阻塞了其他消息组"}
 episode.client-id-shared: {en: "Two processes use one client ID", zh: "两个进程使用同一个客户端 ID"}
 episode.rejected: {en: "Sends are being rejected", zh: "发送被拒绝"}
+episode.rejected.past: {en: "Sends were rejected", zh: "发送曾被拒绝"}
 episode.nothing-deliverable: {en: "Few or none of a topic's messages are getting through", zh: "主题几乎没有可投递的消息"}
 episode.read-only: {en: "A topic is read-only", zh: "主题为只读"}
 episode.identity-reused: {en: "Messages are not being deduplicated", zh: "消息未被去重"}
+episode.identity-reused.past: {en: "Messages were not deduplicated", zh: "消息曾未被去重"}
 episode.delay-changed: {en: "Scheduled messages have an unusual delay", zh: "定时消息的延迟异常"}
+episode.delay-changed.past: {en: "Scheduled messages had an unusual delay", zh: "定时消息的延迟曾出现异常"}
 episode.rolled-back: {en: "Transactions are being rolled back", zh: "事务被回滚"}
+episode.rolled-back.past: {en: "Transactions were rolled back", zh: "事务曾被回滚"}
 episode.checked: {en: "Transactions are undecided", zh: "事务迟迟没有结果"}
 episode.quota-exceeded: {en: "Sends exceed a quota", zh: "发送超出配额"}
 
@@ -684,13 +766,13 @@ warning:
 
 # Alerts of the rules that users write.
 user.backlog.summary:
-  en: "The backlog of {consumer_group} is {value:count|message|messages} (threshold {threshold:number})"
+  en: "The backlog of {consumer_group} {ended:tense|is|was} {value:count|message|messages} (threshold {threshold:number})"
   zh: "{consumer_group} 堆积了 {value:number} 条消息（阈值 {threshold:number}）"
 user.age.summary:
-  en: "The oldest message that {consumer_group} has not acknowledged is {value:duration} old (threshold {threshold:duration})"
+  en: "The oldest message that {consumer_group} {ended:tense|has|had} not acknowledged {ended:tense|is|was} {value:duration} old (threshold {threshold:duration})"
   zh: "{consumer_group} 最早未确认的消息已等待 {value:duration}（阈值 {threshold:duration}）"
 user.arrival-rate.summary:
-  en: "Messages arrive for {consumer_group} at {value:rate} per second (threshold {threshold:rate})"
+  en: "Messages {ended:tense|arrive|arrived} for {consumer_group} at {value:rate} per second (threshold {threshold:rate})"
   zh: "{consumer_group} 每秒新增 {value:rate} 条消息（阈值 {threshold:rate}）"
 user.failure-share.summary:
   en: "{value} of the recent attempts of {consumer_group} failed (threshold {threshold})"
@@ -699,7 +781,7 @@ user.dead-letters.summary:
   en: "{consumer_group} dead-lettered {value:count|message|messages} in the last 5 min (threshold {threshold:number})"
   zh: "{consumer_group} 最近 5 分钟产生了 {value:number} 条死信（阈值 {threshold:number}）"
 user.silence.summary:
-  en: "{topic} has received no message for {value:duration} (threshold {threshold:duration})"
+  en: "{topic} {ended:tense|has|had} received no message for {value:duration} (threshold {threshold:duration})"
   zh: "{topic} 已有 {value:duration}没有收到消息（阈值 {threshold:duration}）"
 user.stored.summary:
   en: "{topic} received {value:count|message|messages}{tag:if|user.tag} in {window} (threshold {threshold:number})"
@@ -770,3 +852,20 @@ no-data.waiting: {en: "The rule has no recent result yet.", zh: "规则还没有
 continued:
   en: "Began as {rule}, and continues in the alert {now}: {text}"
   zh: "最初为 {rule}，现由告警 {now} 继续跟踪：{text}"
+
+# An alert that is still firing, although its problem has ended or its data is missing.
+ended-title:
+  en: "Ended: {text}"
+  zh: "已结束：{text}"
+ended:
+  en: "{text}. That ended at about {endedAt:time}"
+  zh: "此前，{text}。该情况已于 {endedAt:time} 左右结束"
+ended-in-window:
+  en: "{text}. It stopped at about {endedAt:time}"
+  zh: "{text}。已于 {endedAt:time} 左右停止"
+stale:
+  en: "As of {seenAt:time}: {text}"
+  zh: "截至 {seenAt:time}：{text}"
+ended-step:
+  en: "Check the events of that time for the reason. The alert resolves by itself unless the problem returns."
+  zh: "可在当时的事件中查找原因。只要问题不再出现，告警会自动恢复。"

@@ -472,8 +472,14 @@ no-recovery:
   en: "The symptom is no longer visible, but the broker has seen no sign of recovery."
   zh: "症状已不再可见，但 Broker 尚未看到恢复的迹象。"
 last-one:
-  en: "The last one was at about {lastAt:time}. The problem ends after 15 min without another."
-  zh: "最近一条出现在 {lastAt:time} 左右。连续 15 分钟没有新的死信后，该问题结束。"
+  en: "The problem stays in the list until 15 min have passed without a dead letter."
+  zh: "连续 15 分钟没有新的死信后，该问题才会从列表中移除。"
+last-at:
+  en: "The last one was at about {lastAt:time}."
+  zh: "最后一次发生在 {lastAt:time} 左右。"
+with-last-at:
+  en: "{text} {lastAt:if|last-at}"
+  zh: "{text}{lastAt:if|last-at}"
 episode-total:
   en: "Since the problem began, at least {episodeTotal:number} {counted:phrase}."
   zh: "自问题出现以来，至少有 {episodeTotal:number} {counted:phrase}。"
@@ -733,14 +739,35 @@ reported-error:
   en: "{reportedOthers:nonzero|reported-commonest|reported-for-attempts}: {reportedError}"
   zh: "{reportedOthers:nonzero|reported-commonest|reported-for-attempts}：{reportedError}"
 reported-commonest:
-  en: "Most common error ({reportedCount:number} of the latest {reportedOf:number})"
-  zh: "最常见的错误（最近 {reportedOf:number} 个中占 {reportedCount:number} 个）"
+  en: "Most common of {reportedErrors:number} different errors ({reportedCount:number} of the latest {reportedOf:number}, or {reportedErrorShare:percent})"
+  zh: "{reportedErrors:number} 种不同错误中最常见的一种（最近 {reportedOf:number} 个中占 {reportedCount:number} 个，即 {reportedErrorShare:percent}）"
 reported-for-dead:
-  en: "Error of {reportedCount:count|recent dead letter|recent dead letters}"
-  zh: "近期 {reportedCount:number} 条死信的错误"
+  en: "Error of {reportedCount:count|recent dead letter|recent dead letters}{reportedAmong:if|reported-among}"
+  zh: "近期 {reportedCount:number} 条死信{reportedAmong:if|reported-among}的错误"
+reported-among:
+  en: " (of at least {reportedAmong:number}; the others have no reported error so far)"
+  zh: "（共至少 {reportedAmong:number} 条，其余暂无上报的错误）"
 reported-for-attempts:
   en: "Error of {reportedCount:count|recent attempt|recent attempts}"
   zh: "近期 {reportedCount:number} 次尝试的错误"
+acked-with-error:
+  en: "{group} acknowledged about {part:number} of {total:number} messages of {topic} ({share:percent}) despite an error, between {from:time} and {last:time}: {reportedError}"
+  zh: "{group} 在 {from:time} 至 {last:time} 之间，对 {topic} 的 {total:number} 条消息中的约 {part:number} 条（{share:percent}）报错后仍然确认了消费：{reportedError}"
+acked-before:
+  en: "Before, {before:percent} of {compared:count|message|messages} had this error. The counts cover only the messages that its handler has reported."
+  zh: "此前的 {compared:number} 条消息中，只有 {before:percent} 出现该错误。以上只统计处理程序上报过的消息。"
+acked-never-before:
+  en: "None of the {compared:count|message|messages} before had this error. The counts cover only the messages that its handler has reported."
+  zh: "此前的 {compared:number} 条消息都没有出现该错误。以上只统计处理程序上报过的消息。"
+acked-not-retried:
+  en: "These messages count as consumed, and will not be retried."
+  zh: "这些消息已视为消费成功，不会重试。"
+acked-unlisted:
+  en: "The same goes for {unlisted:count|rarer error|rarer errors}. This lists them: contrail dlq errors {group} --acknowledged"
+  zh: "另有 {unlisted:number} 种较少见的错误也是如此，可用以下命令列出：contrail dlq errors {group} --acknowledged"
+acked-check:
+  en: "Check whether the handler did its work despite this error, as it may after a duplicate key, a call that it repeated, or a failed side job. A replay would then handle these messages twice. Only if the work was not done, fix the handler, and then preview a replay: contrail replay start {group} --topic {topic} --state acked-with-error --error {errorId} --from {replayFrom}"
+  zh: "请先确认处理程序报错后是否仍完成了业务处理，例如主键重复、内部重试后成功，或只是附带任务失败；这些情况下重放会导致重复处理。只有确认业务未完成，才应先修复处理程序，再预览重放：contrail replay start {group} --topic {topic} --state acked-with-error --error {errorId} --from {replayFrom}"
 reported-call:
   en: "Its handler reported that the call {reportedCall} took at least {reportedShare:percent} of its time in the latest {reportedOf:count|attempt|attempts}, {reportedMean:duration} on average."
   zh: "处理程序上报：最近 {reportedOf:number} 次尝试中，调用 {reportedCall} 至少占用了 {reportedShare:percent} 的时间，平均 {reportedMean:duration}。"

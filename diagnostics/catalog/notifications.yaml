@@ -45,6 +45,7 @@ related-separator: {en: ", ", zh: "、"}
 
 cause-confirmed: {en: "Cause: {text}", zh: "原因：{text}"}
 cause-suspected: {en: "Suspected cause: {text}", zh: "疑似原因：{text}"}
+cause-partial: {en: "Reported errors: {text}", zh: "上报的错误：{text}"}
 cause-usual: {en: "Usual cause (not checked): {text}", zh: "常见原因（未经核实）：{text}"}
 cause-unknown: {en: "Cause: not known.", zh: "原因：未知。"}
 cause-immediate: {en: "Immediate cause: {text}", zh: "直接原因：{text}"}
@@ -55,6 +56,7 @@ came-back:
 came-back-last:
   en: "The problem ended and came back {count:count|time|times}, and these figures describe the last time."
   zh: "该问题曾结束又再次出现 {count:number} 次，以上数字为最后一次的情况。"
+ended-at: {en: "That ended at about {endedAt:time} UTC.", zh: "该情况已于 {endedAt:time} UTC 左右结束。"}
 user-harm: {en: "{title}: {summary}", zh: "{title}：{summary}"}
 last-seen: {en: "When last seen: {text}", zh: "最后一次观测：{text}"}
 earlier: {en: "{text}", zh: "此前，{text}"} # Chinese has no past tense

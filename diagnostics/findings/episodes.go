@@ -155,6 +155,18 @@ func (a *Analyzer) trackFinding(expected Expectation, f *Finding) {
 		}
 	}
 	e.extend(f, a.Now)
+	if watchedSince := a.watched <= e.Counted; watchedSince && span(e.Counted, a.Now) >= quietAfter && f.countsEvents() {
+		e.Current.set(LastAt, e.Counted)
+	}
+}
+
+// eventTitles lists the titles that count events over a period, and so stay in the list for a while after the last event.
+var eventTitles = []string{"filtered", "retried", "lapsed-share", "dead-lettered", "refused", "rejected", "identity-reused",
+	"delay-changed", "rolled-back"}
+
+// countsEvents reports whether a finding rests only on recent events, and not on a state such as a backlog that they have caused.
+func (f *Finding) countsEvents() bool {
+	return slices.Contains(eventTitles, f.Values["title"]) && !f.IsLateness() && f.Values["stoppedFor"] == ""
 }
 
 func (f *Finding) milderThan(other *Finding) bool { return CompareSeverity(*f, *other) > 0 }
@@ -343,6 +355,7 @@ func (e *episode) past() Finding {
 	f := e.Worst
 	f.UntilMicros, f.Repeats, f.Stale, f.Values = e.Seen, e.Current.Repeats, false, maps.Clone(f.Values)
 	f.Values["ended"], f.SinceMicros = "true", cmp.Or(f.SinceMicros, f.DetectedMicros)
+	delete(f.Values, LastAt) // more events may have followed its worst state
 	e.showTotals(&f)
 	if e.Before > 0 {
 		f.Evidence = slices.Clip(f.Evidence)

@@ -321,6 +321,7 @@ const (
 	membersTab       = "members"
 	queuesTab        = "queues"
 	subscriptionsTab = "subscriptions"
+	errorsTab        = "errors"
 	checkTab         = "check"
 )
 

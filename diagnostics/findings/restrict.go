@@ -64,6 +64,9 @@ func (f *Finding) restrict(v inspect.Visibility) bool {
 		return false
 	}
 	topics := slices.DeleteFunc(slices.Clone(f.Topics), func(name string) bool { return !v.SeesTopic(name) })
+	if f.Code == AckedWithError && len(topics) == 0 {
+		return false
+	}
 	if f.isAboutStep() && len(topics) < len(f.Topics) { // even the hidden step's existence must not show
 		return false
 	}

@@ -182,7 +182,7 @@ func (g *group) findDeadLetters(a *Analyzer) *Finding {
 		f.sample = max(n, g.flows.sum(delivered))
 		f.Level = ratio(n, f.sample)
 	} else if e != nil && !e.Ended && span(e.Counted, g.now) < deadLettersFor {
-		f = g.finding(DeadLettered, "dead-lettered", 0).note("last-one", "", "lastAt", e.Counted)
+		f = g.finding(DeadLettered, "dead-lettered", 0).note("last-one", "", LastAt, e.Counted)
 		f.Level, f.count = e.Current.Level, g.flows.counter(dead)
 	} else {
 		return nil

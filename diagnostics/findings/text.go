@@ -22,6 +22,13 @@ const (
 // Content is the value that holds a key, tag or property of messages. It is set only for a reader who may see them.
 const Content = "content"
 
+// LastAt is the value that holds the time of the last event that a finding counts, once no more have followed for a while. Its texts
+// are then in the past tense.
+const LastAt = "lastAt"
+
+// ErrorIsMinor is the value that is set if the handlers' most frequent error accounts for too few of the failures to be their cause.
+const ErrorIsMinor = "reportedMinor"
+
 // AsOf returns a finding's values such that its texts describe a past time, unless they already do.
 func AsOf(values map[string]string, micros int64) map[string]string {
 	dated := catalog.Values("staleAt", micros)
@@ -32,7 +39,7 @@ func AsOf(values map[string]string, micros int64) map[string]string {
 // Localize implements catalog.Localizer.
 func (f *Finding) Localize(l catalog.Locale) {
 	values := f.Values
-	if values["staleAt"] != "" {
+	if values["staleAt"] != "" || values[LastAt] != "" {
 		values = maps.Clone(values)
 		values["ended"] = "true"
 	}
@@ -43,6 +50,9 @@ func (f *Finding) Localize(l catalog.Locale) {
 	f.Title = Texts.Text(l, values["title"], values)
 	if values["title"] == "" {
 		f.Title = released.Text(l, f.Code, values)
+	}
+	if values[LastAt] != "" {
+		f.Title = Texts.Text(l, "with-last-at", map[string]string{LastAt: values[LastAt], "text": f.Title})
 	}
 	if at := values["staleAt"]; at != "" {
 		f.Title = Texts.Text(l, "as-of", map[string]string{"staleAt": at, "text": f.Title})

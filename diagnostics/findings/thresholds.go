@@ -9,6 +9,8 @@ const (
 	// memory is how far back a quiet subject's window may reach to find enough messages. It is also how long a single
 	// event, such as a reset, stays in the list.
 	memory = 2 * time.Minute
+	// quietAfter is how long after its last event a finding that counts events is worded in the past tense.
+	quietAfter = 20 * time.Second
 	// lookBack is how long a rejection counts as recent. It spans two heartbeats.
 	lookBack = time.Minute
 	// mergeWithin is the longest pause after which a problem continues its episode. It exceeds the usual periods of

@@ -1,5 +1,6 @@
 // Package reported adds to findings what the affected group's handlers have reported: their most frequent error, or the call that
-// takes their time. The additions are never stored with a finding, and never change its severity or its cause.
+// takes their time. The additions are never stored with a finding, and never change its severity or its cause. A Watcher finds the
+// errors that no other finding would show, because their messages were acknowledged.
 package reported
 
 import (
@@ -8,6 +9,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -19,9 +21,15 @@ import (
 
 const (
 	sampled      = 100 // messages with the newest reports
+	fewMessages  = 10
 	errorPeriod  = time.Hour
 	callPeriod   = 5 * time.Minute
 	minCallShare = 0.3 // of the handlers' time
+
+	// An error is the cause only if it has minCauseShare of the reported failures, and if minReportedShare of the dead letters have a
+	// report. The latter is low, because the newest reports are still underway.
+	minCauseShare    = 0.8
+	minReportedShare = 0.25
 
 	keepNote    = 30 * time.Second
 	keepNothing = 5 * time.Second
@@ -34,6 +42,8 @@ const (
 type Notes struct {
 	Trail trail.Handlers
 	Masks func(topic string) bool // whether a topic has a masking rule, which no reader of a finding can lift
+	// Watcher may be nil.
+	Watcher *Watcher
 
 	mu      sync.Mutex
 	notes   map[subject]*entry
@@ -71,6 +81,7 @@ func codeFor(f *findings.Finding) string {
 type entry struct {
 	note    note
 	expires time.Time
+	dead    int           // the number of dead letters when it was read
 	done    chan struct{} // nil unless it is being read
 }
 
@@ -78,6 +89,21 @@ type entry struct {
 type note struct {
 	example trail.Attempt // the zero value if there is nothing to say
 	values  map[string]string
+	// For an error: the number of failures with a reported error that were examined, and the share of them that have this one.
+	failures int
+	share    float64
+}
+
+// qualify adds to a finding's values whether the error is too rare to be called the cause. dead is the number of the finding's dead
+// letters, or 0 if the note is not about them.
+func (x *note) qualify(values map[string]string, dead int) {
+	mostlyUnreported := x.failures < sampled/2 && float64(x.failures) < minReportedShare*float64(dead)
+	if mostlyUnreported {
+		values["reportedAmong"] = strconv.Itoa(dead)
+	}
+	if mostlyUnreported || x.share < minCauseShare {
+		values[findings.ErrorIsMinor] = "true"
+	}
 }
 
 // Describe adds a note at the start of the evidence of each finding that has one, unless mayRead rejects its topic. Call it before
@@ -90,11 +116,18 @@ func (n *Notes) Describe(ctx context.Context, all []findings.Finding, mayRead fu
 	defer cancel()
 	for i := range all {
 		f := &all[i]
+		if f.Code == findings.AckedWithError && (mayRead == nil || mayRead(f.Topics[0])) && !n.Masks(f.Topics[0]) {
+			n.addErrorText(f)
+		}
 		code := codeFor(f)
 		if code == "" || !n.Trail.HasReports(ctx) {
 			continue
 		}
-		x := n.noteOf(ctx, subject{f.Groups[0], code}, f.SinceMicros)
+		dead := 0
+		if code == ofDeadLetters {
+			dead, _ = strconv.Atoi(f.Values["episodeTotal"]) // an absent value counts as 0
+		}
+		x := n.noteOf(ctx, subject{f.Groups[0], code}, f.SinceMicros, dead)
 		if x.values == nil || mayRead != nil && !mayRead(x.example.Topic) {
 			continue
 		}
@@ -106,23 +139,50 @@ func (n *Notes) Describe(ctx context.Context, all []findings.Finding, mayRead fu
 			if n.Masks(x.example.Topic) {
 				e.Mask()
 			}
-			f.Values["reportedError"] = x.example.Describe(&e)
+			f.Values[findings.ReportedError] = x.example.Describe(&e)
+			x.qualify(f.Values, dead)
 		}
 		f.Evidence = slices.Insert(slices.Clone(f.Evidence), 0, s)
 	}
 }
 
+// Findings returns the findings of n.Watcher. They lack the errors' texts until Describe adds those. n may be nil.
+func (n *Notes) Findings() []findings.Finding {
+	if n == nil {
+		return nil
+	}
+	var all []findings.Finding
+	for _, e := range n.Watcher.current() {
+		all = append(all, e.Finding())
+	}
+	return all
+}
+
+// addErrorText completes the error in one of the results of Findings.
+func (n *Notes) addErrorText(f *findings.Finding) {
+	for _, e := range n.Watcher.current() {
+		if e.ID() == f.ID {
+			f.Values = maps.Clone(f.Values)
+			f.Values[findings.ReportedError] = e.Example.Describe(&e.Example.Errors[0])
+		}
+	}
+}
+
 // noteOf returns the cached note, and replaces it in the background when it has expired. It waits only if there is none yet.
-func (n *Notes) noteOf(ctx context.Context, s subject, sinceMicros int64) note {
+// A note about the first few dead letters says nothing about a burst, so it is dropped once their number has doubled.
+func (n *Notes) noteOf(ctx context.Context, s subject, sinceMicros int64, dead int) note {
 	n.mu.Lock()
 	now := time.Now()
 	maps.DeleteFunc(n.notes, func(_ subject, e *entry) bool { return e.done == nil && now.Sub(e.expires) > keepNote })
 	e := cmp.Or(n.notes[s], &entry{})
+	if e.done == nil && dead > 2*e.dead && e.note.failures < sampled/2 {
+		e.note, e.expires = note{}, time.Time{}
+	}
 	if e.done == nil && now.After(e.expires) && n.reading < maxReading {
 		if n.notes == nil {
 			n.notes = map[subject]*entry{}
 		}
-		n.notes[s], e.done = e, make(chan struct{})
+		n.notes[s], e.done, e.dead = e, make(chan struct{}), dead
 		n.reading++
 		go n.refresh(e, s, sinceMicros)
 	}
@@ -163,7 +223,7 @@ func (n *Notes) refresh(e *entry, s subject, sinceMicros int64) {
 		own = append(own, slices.DeleteFunc(found[id], func(a trail.Attempt) bool { return a.Group() != s.group || a.Clues.RecordedMicros < from })...)
 	}
 	x, keep := summarize(own), keepNote
-	if len(ids) == 0 {
+	if len(ids) < fewMessages { // the next reports may well change the result
 		keep = keepNothing
 	}
 	n.mu.Lock()
@@ -186,7 +246,9 @@ func commonestError(all []trail.Attempt) (x note) {
 		}
 	}
 	if most > 0 {
-		x.values = catalog.Values("reportedCount", most, "reportedOf", failed, "reportedOthers", failed-most)
+		x.failures, x.share = failed, float64(most)/float64(failed)
+		x.values = catalog.Values("reportedCount", most, "reportedOf", failed, "reportedOthers", failed-most, "reportedErrors", len(counts),
+			"reportedErrorShare", x.share)
 	}
 	return x
 }

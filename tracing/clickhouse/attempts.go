@@ -265,6 +265,9 @@ func (s *Reader) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, 
 	if q.Failed || q.Error != "" {
 		f.add("failed = 1")
 	}
+	if q.MayBeAcknowledged {
+		f.add(mayBeAcknowledged)
+	}
 	if len(q.Topics) > 0 {
 		f.add("topic IN " + expr.List(q.Topics))
 	}

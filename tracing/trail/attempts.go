@@ -95,6 +95,7 @@ type AttemptQuery struct {
 	Failed               bool     // only attempts with an error
 	Dead                 bool     // only the messages that Group has dead-lettered since FromMicros
 	NotDead              bool     // only the others
+	MayBeAcknowledged    bool     // only attempts with an error that is not a ListenerFailure
 	Error                string   // only attempts with the error of this ID
 	Limit                int
 }

@@ -27,6 +27,8 @@ type ReplayPreview struct {
 	// What to consider before starting: offline, paused, still-online, still-stopping, may-be-held, usual-share, unacknowledged, filters-differ, incomplete or unindexed.
 	Warnings []string       `json:"warnings"`
 	Coverage trail.Coverage `json:"coverage"` // how complete the evidence for the selection is
+	// With the state acked-with-error, the errors of the selected messages. Select one with selection.error.
+	Errors *RetriedErrors `json:"errors,omitempty"`
 }
 
 // Replays lists replays.

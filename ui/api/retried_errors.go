@@ -1,7 +1,8 @@
 package api
 
-// RetriedErrors lists the errors after which a consumer group has retried messages that it has not dead-lettered. A message search
-// with the same group and range, an error's ID and the state retried-after-error lists that error's messages.
+// RetriedErrors counts by error the messages that a consumer group has retried and not dead-lettered, or that it has acknowledged despite
+// an error. A message search with the same group and range, an error's ID and the state retried-after-error or acked-with-error lists
+// that error's messages.
 type RetriedErrors struct {
 	Errors     []RetriedError `json:"errors"`     // the most frequent first
 	Omitted    int            `json:"omitted"`    // number of rarer errors beyond the limit
@@ -12,7 +13,7 @@ type RetriedErrors struct {
 	ToMicros   int64          `json:"toMicros"`   // end of the range, Unix µs
 }
 
-// RetriedError is an error with the messages that were retried after it.
+// RetriedError is an error with the messages that were retried or acknowledged after it.
 type RetriedError struct {
 	Error       LetterError `json:"error"`       // as reported for the newest attempt
 	Messages    int         `json:"messages"`    // number of messages

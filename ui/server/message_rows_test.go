@@ -120,3 +120,19 @@ func TestRetriedErrorsCountMessages(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestAcknowledgedErrorsCountEachLoggedError(t *testing.T) {
+	duplicate := failure("billing", "duplicate", 1)
+	duplicate.Acknowledged = true
+	both := duplicate
+	both.Errors = []trail.HandlerError{duplicate.Errors[0], {ID: "bug"}, {ID: "its call", Source: trail.ErrorOfCall}}
+	reports := &reportingTrail{&fakeTrail{}, map[string][]trail.Attempt{"R1": {failure("billing", "retried", 0), duplicate}, "R2": {both}}}
+	c := newConsole(t, func(p *call.Options) { p.ReadTrail = reading(reports) })
+	var got []string
+	for _, e := range decode[api.RetriedErrors](t, c.get(t, "/api/v1/groups/billing/acknowledged-errors")).Errors {
+		got = append(got, fmt.Sprint(e.Error.ID, " ", e.Messages))
+	}
+	if want := "duplicate 2, bug 1"; strings.Join(got, ", ") != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

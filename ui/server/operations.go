@@ -294,6 +294,9 @@ var Sections = []Section{
 			"Start a step of the migration"},
 	}},
 	{"Replays", []Operation{
+		{"acknowledgedErrors", "/groups/:group/acknowledged-errors", getJSON(messages.AcknowledgedErrors),
+			view, forTeams, call.KeysOrBodies, onlyDenials,
+			"Count, by reported error, the messages that a group has acknowledged despite an error"},
 		{"previewReplay", "/groups/:group/replays/preview", postJSON(history.PreviewReplay).upTo(history.MaxReplayRequest),
 			updateGroup, forTeams, call.KeysOrBodies, onlyDenials,
 			"Show which messages a replay would deliver to a consumer group"},

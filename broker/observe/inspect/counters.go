@@ -64,12 +64,16 @@ type Dead struct {
 	// survive restarts and changes of leader.
 	Recent, Latest int64
 	Windowed       bool // Recent and Latest are set; older versions do not report them
+	// Current counts those of the last DeadCurrent, and NewestAt is when the newest of Recent was stored, in Unix ms. Older versions
+	// report neither.
+	Current, NewestAt int64
 }
 
-// The windows of Dead.Recent and Dead.Latest.
+// The windows of Dead.Recent, Dead.Latest and Dead.Current.
 const (
-	DeadRecent = 15 * time.Minute
-	DeadLatest = 5 * time.Minute
+	DeadRecent  = 15 * time.Minute
+	DeadLatest  = 5 * time.Minute
+	DeadCurrent = 20 * time.Second
 )
 
 // Histogram has one non-cumulative count for each bound, and a final count for larger values.

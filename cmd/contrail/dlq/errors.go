@@ -23,13 +23,22 @@ const resendChunk = 100
 
 func (w *Shell) errorsCommand() *cobra.Command {
 	var console apiclient.Console
-	var resend string
+	var resend, from string
+	var acknowledged bool
 	c := &cobra.Command{
 		Use: "errors GROUP", Short: "Group a consumer group's dead letters by the error that its handler reported", Args: w.Args,
 		Long: "Group a consumer group's dead letters by the error that its handler reported over OTLP. Those without one are " +
-			"grouped by what else they have in common.",
-		Example: "  contrail dlq errors billing\n  contrail dlq errors billing --resend 5f0c1e9a7b3d2c48",
+			"grouped by what else they have in common. With --acknowledged, it groups the messages that the group acknowledged despite an error instead.",
+		Example: "  contrail dlq errors billing\n  contrail dlq errors billing --resend 5f0c1e9a7b3d2c48\n  contrail dlq errors billing --acknowledged --from 2h",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case acknowledged && cmd.Flags().Changed("resend"):
+				return fmt.Errorf("--resend applies only to dead letters; deliver acknowledged messages again with contrail replay start")
+			case acknowledged:
+				return w.showAcknowledged(cmd, &console, args[0], from)
+			case from != "":
+				return fmt.Errorf("--from needs --acknowledged")
+			}
 			path, q := "/api/v1/dead-letters/"+url.PathEscape(args[0]), url.Values{}
 			if cmd.Flags().Changed("resend") {
 				if resend = strings.ToLower(strings.TrimSpace(resend)); resend == "" {
@@ -54,6 +63,8 @@ func (w *Shell) errorsCommand() *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&resend, "resend", "", "resend the dead letters with the error of this ID, except those already resent")
+	c.Flags().BoolVar(&acknowledged, "acknowledged", false, "group the messages that were acknowledged despite an error, instead of the dead letters")
+	c.Flags().StringVar(&from, "from", "", "with --acknowledged, the start of the time range, such as 2h (default the whole trail)")
 	c.Flags().BoolVar(&console.Unmask, "unmask", false, apiclient.UnmaskUsage)
 	connect.Console(c, &console.Server)
 	return connect.Rejects(c, "groups", "limit")

@@ -177,3 +177,17 @@ func Fatal(all []trail.Attempt) (fatal []trail.Attempt) {
 func Retried(a *trail.Attempt, group string) bool {
 	return a.Group() == group && len(a.Errors) > 0 && !a.Acknowledged
 }
+
+// Swallowed returns the errors of an attempt after which a group acknowledged the message. A failed call or a span's status counts only
+// if there is no better error, because it usually describes the same failure.
+func Swallowed(a *trail.Attempt, group string) (errs []trail.HandlerError) {
+	if !a.Acknowledged || group == "" || a.Group() != group {
+		return nil
+	}
+	for i, e := range a.Errors {
+		if i == 0 || e.Source != trail.ErrorOfCall && e.Source != trail.ErrorOfStatus {
+			errs = append(errs, e)
+		}
+	}
+	return errs
+}

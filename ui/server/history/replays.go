@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/messages"
 )
 
 const (
@@ -94,6 +95,10 @@ func PreviewReplay(c *call.Call, in *call.GroupPath, r *api.ReplayRequest) (*api
 	}
 	out := api.ReplayPreview{Request: p.Job.Request, Topics: p.Job.Topics, Selected: p.Job.Selected,
 		Consumers: p.Consumers, Warnings: p.Warnings, Coverage: p.Coverage}
+	if sel := &out.Request.Selection; sel.State == trail.StateSwallowed {
+		out.Errors = messages.ErrorsOfReplay(c, ctx, in.Group, p.Messages)
+		out.Errors.FromMicros, out.Errors.ToMicros = sel.FromMicros, sel.ToMicros
+	}
 	ctx, cancel := context.WithTimeout(ctx, replayCheckTime)
 	defer cancel()
 	labels := c.NewLabeler(call.PageLabelTime)

@@ -113,11 +113,9 @@ func reportedErrors(ctx context.Context, c *call.Call, groups []string, from, to
 		if err != nil {
 			return nil, err
 		}
-		byError := retriedTally{}
+		byError := errorTally{}
 		for _, id := range ids {
-			byError.add(call.Only(found[id], func(a *trail.Attempt) bool {
-				return a.Group() == group && len(a.Errors) > 0 && call.CanRead(ctx, a.Topic)
-			}))
+			byError.add(call.Only(found[id], func(a *trail.Attempt) bool { return call.CanRead(ctx, a.Topic) }), group, endingError)
 		}
 		for _, e := range byError {
 			by := trail.Attempt{}

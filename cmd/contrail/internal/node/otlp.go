@@ -37,7 +37,7 @@ func (n *node) startOTLP(ctx context.Context) error {
 	if n.trail == nil {
 		return nil
 	}
-	n.reported = &reported.Notes{Trail: n.trail.Read(trail.Everything), Masks: server.Masks(&n.objects)}
+	n.reported = &reported.Notes{Trail: n.trail.Read(trail.Everything), Masks: server.Masks(&n.objects), Watcher: n.startWatchingErrors(ctx)}
 	if n.conf.OTLP.Listen == "" {
 		return nil
 	}

@@ -137,6 +137,7 @@ var teamProbes = []probe{
 	{"groupSettings", billing + "/settings", "groupName"},
 	{"deadLetters", letters, "$team-key-0"},
 	{"deadLetters", "/dead-letters/alpha-mixed", "$team-key-0"},
+	{"acknowledgedErrors", billing + "/acknowledged-errors", `"examined":0`},
 	{"retriedErrors", letters + "/retried", `"examined":0`},
 	{"clusterDeadLetters", letters + "/clusters", `"letters":2`},
 	{"clusterDeadLetters", "/dead-letters/alpha-mixed/clusters", `"clusters"`},

@@ -116,7 +116,7 @@ func (n *node) watchFlows(ctx context.Context, w *flows.Watcher) {
 
 // consoleFindings returns the console's findings. Those of flows and missing topics are not among the alerts' findings.
 func (n *node) consoleFindings() *findings.Report {
-	r := n.diagnosis.report.Load().With(n.missingTopicFindings())
+	r := n.diagnosis.report.Load().With(n.missingTopicFindings()).With(n.reported.Findings())
 	if found := n.diagnosis.ofFlows.Load(); found != nil {
 		return r.With(*found)
 	}

@@ -214,7 +214,9 @@ export function SeverityTag({ severity, inactive }: { severity: string; inactive
 export function Cause({ finding: { cause, evidence, values } }: { finding: Finding }): ReactNode {
   const w = useT().findings
   const reported = evidence.find((s) => s.code.startsWith('reported-'))
-  const isOnlyError = values.reportedCount === values.reportedOf
+  const among = values.reportedAmong ?? values.reportedOf
+  const errors = values.reportedErrors === '1' ? undefined : values.reportedErrors
+  const errorLabel = values.reportedCount === among ? w.error : w.commonestError(values.reportedCount, among, errors)
   return (
     <>
       {cause.code && (
@@ -225,7 +227,7 @@ export function Cause({ finding: { cause, evidence, values } }: { finding: Findi
       {reported && (
         <div className="error-text" data-test="reported" title={reported.text}>
           <span className="dim">
-            {values.reportedError ? (isOnlyError ? w.error : w.commonestError) : w.slowestCall}
+            {values.reportedError ? errorLabel : w.slowestCall}
           </span>{' '}
           {values.reportedError ?? values.reportedCall}
         </div>

@@ -14,7 +14,8 @@ export const findings = {
   confirmed: 'Confirmed cause:',
   suspected: 'Suspected cause:',
   error: 'Error:',
-  commonestError: 'Most common error:',
+  commonestError: (n: string, of: string, errors?: string) =>
+ `Most common ${errors ? `of ${errors} errors` : 'error'} (${n} of ${of}):`,
   slowestCall: 'Slowest call:',
   details: 'Details',
   evidence: (n: number) => `Evidence (${n})`,

@@ -11,6 +11,18 @@ export const handlers = {
   slowestCall: (call: string, took: string) => `slowest call ${call}, ${took}`,
   reportedBy: (user: string) => `sent by ${user}`,
   acknowledged: 'acknowledged despite the error',
+  acknowledgedErrors: {
+    tab: 'Acknowledged errors',
+    messages: 'Messages',
+    caution:
+      'A handler can log an error and still do its work, for example after a duplicate key, a call that it repeated, or a failed side job. A replay would handle those messages twice. Check that the work was not done, and replay one error at a time.',
+    mixed: 'The selected messages have different errors, and some of those may be harmless. Choose one.',
+    none: 'No error was reported for the messages that this group acknowledged in this time range.',
+    noReports: 'No application has reported its errors over OTLP.',
+    examined: (n: string) => `Only the newest ${n} messages were examined, so there may be more errors.`,
+    omitted: (n: string) => `Not listed: ${counted(n, 'rarer error')}.`,
+    unreadable: 'The errors of these messages could not be read.',
+  },
   noError: 'The application reported no error for it.',
   masked: '(the text is masked)',
   sources: {

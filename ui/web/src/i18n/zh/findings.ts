@@ -17,7 +17,7 @@ export const findings: typeof english = {
   confirmed: '已确认的原因：',
   suspected: '疑似原因：',
   error: '错误：',
-  commonestError: '最常见的错误：',
+  commonestError: (n, of, errors) => `${errors ? `${errors} 种错误中最常见的` : '最常见的错误'}（${of} 个中占 ${n} 个）：`,
   slowestCall: '最慢的调用：',
   details: '详情',
   evidence: (n) => `依据（${n}）`,

@@ -10,6 +10,18 @@ export const handlers: typeof en = {
   slowestCall: (call, took) => `最慢的调用 ${call}，${took}`,
   reportedBy: (user) => `由 ${user} 发送`,
   acknowledged: '出错后仍被确认',
+  acknowledgedErrors: {
+    tab: '报错后仍确认',
+    messages: '消息数',
+    caution:
+      '处理程序报错后仍可能完成了业务处理，例如主键重复、内部重试后成功，或只是附带任务失败。重放这些消息会导致重复处理。请先确认业务未完成，并且每次只重放一种错误。',
+    mixed: '所选消息包含多种错误，其中有些可能无害。请选择一种。',
+    none: '在此时间范围内，该消费组已确认的消息没有上报错误。',
+    noReports: '还没有应用通过 OTLP 上报错误。',
+    examined: (n) => `只检查了最新的 ${n} 条消息，可能还有其他错误。`,
+    omitted: (n) => `另有 ${n} 种较少见的错误未列出。`,
+    unreadable: '无法读取这些消息的错误。',
+  },
   noError: '应用没有为此上报错误。',
   masked: '（内容已脱敏）',
   sources: {

@@ -37,6 +37,7 @@ import { BlockedQueues } from './blocked-queues'
 import { LedgerAndDeadline } from './deadline'
 import { BacklogChart } from './backlog-chart'
 import { Consumers } from './consumers'
+import { AcknowledgedErrors } from './errors'
 import { Queues } from './queues'
 import { ResetDialog } from './reset'
 import { Subscriptions } from './subscriptions'
@@ -79,7 +80,7 @@ export function GroupPage() {
 }
 
 const maxInlineName = 48 // characters; a longer name leaves no room for the state beside it
-const tabIds = ['queues', 'members', 'subscriptions', 'check'] as const
+const tabIds = ['queues', 'members', 'subscriptions', 'errors', 'check'] as const
 
 function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) {
   const t = useT()
@@ -94,6 +95,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
   const [dialog, setDialog] = useState<'reset' | 'clone' | undefined>()
   const tab = tabIds.find((x) => x === params.tab) ?? 'queues'
   useTabsInView(activity !== undefined)
+  const labels = { ...t.groups.tabs, errors: t.handlers.acknowledgedErrors.tab, check: t.check.tab }
   const counts: Record<string, string> = {
     queues: count(group.queues?.length ?? 0),
     members: count(consumerCount(group)),
@@ -131,7 +133,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
       <LedgerAndDeadline group={group.name} />
       {activity ? <Summaries activity={activity} /> : <SummariesPlaceholder error={activityQuery.error} />}
       <Tabs
-        tabs={tabIds.map((id) => ({ id, label: id === 'check' ? t.check.tab : t.groups.tabs[id], count: counts[id] }))}
+        tabs={tabIds.map((id) => ({ id, label: labels[id], count: counts[id] }))}
         value={tab}
         label={group.name}
         onChange={(id) => set({ tab: id === 'queues' ? undefined : id, sort: undefined })}
@@ -139,6 +141,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
       {tab === 'queues' && <Queues group={group} />}
       {tab === 'members' && <Consumers group={group} activity={activity} />}
       {tab === 'subscriptions' && <Subscriptions group={group} />}
+      {tab === 'errors' && <AcknowledgedErrors group={group.name} />}
       {tab === 'check' && <GroupCheckTab group={group.name} />}
       {dialog === 'reset' && <ResetDialog group={group} close={() => setDialog(undefined)} />}
       {dialog === 'clone' && <CloneDialog group={group} close={() => setDialog(undefined)} />}

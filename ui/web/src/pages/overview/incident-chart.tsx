@@ -37,6 +37,7 @@ function chartOf(i: Incident, range: Range, t: Dictionary): ReactNode {
   const { group, topic } = i
   if (i.code === 'application-down') return null // its page has the figures of each group
   if (i.code.startsWith('step-')) return null // the group's rates look normal; the flow shows the change
+  if (i.code === 'acked-with-error') return null // the messages count as consumed, so the rates look normal
   if (i.code === 'topic-missing' || i.code === 'more-topics-missing') return null // such topics have no rates
   if (group && (aboutBacklog.includes(i.problem) || i.finding?.values.symptom))
     return <BacklogChart group={group} range={range} lag={i.finding?.stale ? undefined : i.finding?.backlog} />

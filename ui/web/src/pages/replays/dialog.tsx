@@ -22,6 +22,7 @@ import { useT } from '../../i18n'
 import { count } from '../../lib/format'
 import { onGroup } from '../../lib/rights'
 import { clock, date, parseTime } from '../../lib/time'
+import { ReplayErrors } from './errors'
 import { handled } from './outcomes'
 import { Preview } from './preview'
 import { StepFacts } from './selection'
@@ -67,6 +68,7 @@ function ReplayDialog({ group: given, selection = {}, fixed, close }: Props & { 
       from: text(from),
       to: text(Math.ceil(to / 1000) * 1000),
       effect: selection.effect,
+      error: selection.error,
       consumers: [] as string[],
       rate: '100',
       reason: '',
@@ -75,9 +77,13 @@ function ReplayDialog({ group: given, selection = {}, fixed, close }: Props & { 
     }
   })
   const [consumers, setConsumers] = useState<ReplayPreview['consumers']>([])
+  const [errors, setErrors] = useState<ReplayPreview['errors']>()
   const preview = useMutation({
     mutationFn: (r: ReplayRequest) => previewReplay(form.group, r),
-    onSuccess: (p) => setConsumers(p.consumers.filter((c) => c.client && !fixed)),
+    onSuccess: (p) => {
+      setConsumers(p.consumers.filter((c) => c.client && !fixed))
+      setErrors(fixed ? undefined : p.errors)
+    },
   })
   const start = useMutation({
     mutationFn: (r: ReplayRequest) => startReplay(form.group, r),
@@ -91,6 +97,7 @@ function ReplayDialog({ group: given, selection = {}, fixed, close }: Props & { 
   /** Changes the form in a way that outdates the preview. */
   const select = (patch: Partial<typeof form>): void => {
     setForm({ ...form, ...patch })
+    if (!patch.error) setErrors(undefined)
     preview.reset()
     start.reset()
   }
@@ -107,6 +114,7 @@ function ReplayDialog({ group: given, selection = {}, fixed, close }: Props & { 
         : {
             ...selection,
             effect: form.effect,
+            error: form.error,
             consumers: form.consumers,
             fromMicros: Math.round((from ?? 0) * 1000),
             toMicros: Math.round((to ?? 0) * 1000),
@@ -118,7 +126,7 @@ function ReplayDialog({ group: given, selection = {}, fixed, close }: Props & { 
   }
   const deliverable = plan ? plan.counts.replayed + plan.selected - handled(plan.counts) : 0
   const by = selection.by ?? 'acknowledged'
-  const filters = Object.entries(selection).filter(([k, v]) => v && !['by', 'effect', 'lateMicros'].includes(k))
+  const filters = Object.entries({ ...selection, error: form.error }).filter(([k, v]) => v && !['by', 'effect', 'lateMicros'].includes(k))
   const checkbox = (test: string, label: ReactNode, checked: boolean, set: (on: boolean) => void): ReactNode => (
     <label className="checks" key={test}>
       <input type="checkbox" data-test={test} checked={checked} onChange={(e) => set(e.target.checked)} />
@@ -261,6 +269,7 @@ function ReplayDialog({ group: given, selection = {}, fixed, close }: Props & { 
           </div>
         </div>
       )}
+      {errors && <ReplayErrors all={errors} chosen={form.error} choose={(error) => select({ error })} />}
       {plan && <Preview group={form.group} preview={{ ...plan, request }} />}
       <InlineError error={start.error ?? preview.error} />
     </Dialog>
