@@ -271,10 +271,14 @@ func printReplays(w io.Writer, all ...api.Replay) {
 			notes = append(notes, "stopped by "+r.Detail)
 		case r.Cause == replay.CauseTrialFailed:
 			notes = append(notes, "the group failed to consume the first message, "+r.TrialID)
+		case r.Cause == replay.CauseTrialStopped:
+			notes = append(notes, "the key of the first message, "+r.TrialID+", did not arrive: check that this is the right group, and that it is fixed")
 		case r.Cause == replay.CauseUnderway:
 			notes = append(notes, "waiting for keys that may still arrive")
 		case r.Cause != "":
 			notes = append(notes, r.Cause+": "+r.Detail)
+		case r.State == replay.Trying && r.TrialID != "" && r.Request.Selection.By == replay.SelectUnfollowed:
+			notes = append(notes, "waiting for the key of "+r.TrialID+" to reach the next step")
 		case r.State == replay.Trying && r.TrialID != "":
 			notes = append(notes, "waiting for the group to consume "+r.TrialID)
 		}

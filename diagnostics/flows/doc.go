@@ -14,6 +14,7 @@
 // identify the same cases in several topics (identity.go). Each identity then acts as one more family of keys. If keys suffice, there
 // are no identities, and the second sample is discarded.
 //
-// [Read] takes the sample, and a [Survey] then yields funnels. [Survey.Stopped] checks every key of one link. A [Watcher] reports the
-// links that used to be reliable. The package reads no clock.
+// [Read] takes the sample, and a [Survey] then yields funnels. [Survey.Stopped] checks every key of one link. A [History] says
+// whether those keys are late (pace.go), filtered or lost, and so whether a replay is safe. A [Watcher] reports the links that used to be
+// reliable. The package reads no clock.
 package flows

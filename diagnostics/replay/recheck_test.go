@@ -17,6 +17,7 @@ import (
 type flow struct {
 	*cluster
 	arrivals map[int64]time.Time // by position, of the keys that arrive by themselves
+	isFaulty bool                // replayed keys do not arrive either
 }
 
 func (f *flow) Select(_ context.Context, q *trail.Selection, _ *trail.Message) (all []trail.Message, _ error) {
@@ -27,7 +28,7 @@ func (f *flow) Select(_ context.Context, q *trail.Selection, _ *trail.Message) (
 	f.locked(func() {
 		all = slices.DeleteFunc(slices.Clone(f.messages), func(m trail.Message) bool {
 			at, arrives := f.copies[m.Position]
-			if !arrives {
+			if !arrives || f.isFaulty {
 				at, arrives = f.arrivals[m.Position]
 			}
 			return arrives && !at.After(until) || q.IDs != nil && !slices.Contains(q.IDs, m.ID)
@@ -44,8 +45,8 @@ func (*flow) SampleKeys(context.Context, int64, int64, map[string]uint64, func(*
 	return nil
 }
 
-func (f *flow) start(t *testing.T, rate int) {
-	j := Job{Replay: Replay{ID: "r", Group: "g", State: Running, StartedAt: time.Now().UnixMilli(), Request: Request{Rate: rate,
+func (f *flow) start(t *testing.T, state string, rate int) {
+	j := Job{Replay: Replay{ID: "r", Group: "g", State: state, StartedAt: time.Now().UnixMilli(), Request: Request{Rate: rate,
 		Selection: Selection{By: SelectUnfollowed, Topic: "orders", Next: []string{"bookings"}, FromMicros: 1, ToMicros: time.Now().UnixMicro()}}}}
 	if err := Create(t.Context(), f, &j); err != nil {
 		t.Fatal(err)
@@ -60,11 +61,11 @@ func (f *flow) start(t *testing.T, rate int) {
 func TestKeysThatArriveAreSkippedAndCountsSurviveFaults(t *testing.T) {
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
-			f, elections := &flow{newCluster(500), map[int64]time.Time{}}, rand.New(rand.NewPCG(seed, 1))
+			f, elections := &flow{cluster: newCluster(500), arrivals: map[int64]time.Time{}}, rand.New(rand.NewPCG(seed, 1))
 			for position := int64(405); position < 500; position += 10 {
 				f.arrivals[position] = time.Now().Add(5 * time.Second)
 			}
-			f.start(t, 20)
+			f.start(t, Running, 20)
 			f.locked(func() { f.faults = rand.New(rand.NewPCG(seed, 2)) })
 			for range 20 {
 				time.Sleep(time.Duration(elections.IntN(5000)) * time.Millisecond)
@@ -80,12 +81,23 @@ func TestKeysThatArriveAreSkippedAndCountsSurviveFaults(t *testing.T) {
 
 func TestAReplayWaitsForKeysThatAreUnderway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &flow{newCluster(5), map[int64]time.Time{4: time.Now().Add(8 * time.Second)}}
+		f := &flow{cluster: newCluster(5), arrivals: map[int64]time.Time{4: time.Now().Add(8 * time.Second)}}
 		f.messages[3].AppendedMicros, f.messages[4].AppendedMicros = time.Now().UnixMicro()-2, time.Now().UnixMicro()-1
-		f.start(t, 100)
+		f.start(t, Running, 100)
 		f.after(t, 5*time.Second, fmt.Sprint(Running, " ", CauseUnderway, " 2"))
 		if j := f.after(t, time.Minute, "done 3"); j.Counts != (Counts{Replayed: 3, Missing: 1, Arrived: 1}) {
 			t.Errorf("got %+v", j.Counts)
 		}
 	})
+}
+
+func TestAReplayStopsUnlessItsFirstKeyArrives(t *testing.T) {
+	for isFaulty, want := range map[bool]string{false: "done 90", true: "stopped trial-stopped 1"} {
+		synctest.Test(t, func(t *testing.T) {
+			f := &flow{cluster: newCluster(100), isFaulty: isFaulty}
+			f.trial = "acknowledged"
+			f.start(t, Trying, 100)
+			f.after(t, time.Minute, want)
+		})
+	}
 }

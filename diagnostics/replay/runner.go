@@ -11,6 +11,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
@@ -72,6 +73,7 @@ type work struct {
 	saved         time.Time
 	unsaved       bool
 	trialInterval time.Duration
+	trialConsumed time.Time // when the trial was first seen to be consumed
 	keys          rechecker
 }
 
@@ -215,10 +217,36 @@ func (w *work) awaitTrial(ctx context.Context) error {
 	switch consumed, failed := trialResult(&life, &w.job); {
 	case failed:
 		return w.end(ctx, Stopped, CauseTrialFailed, "")
+	case consumed && w.job.Request.Selection.By == SelectUnfollowed:
+		return w.awaitTrialKey(ctx)
 	case consumed:
 		return w.save(ctx, func(j *Job) { j.State = Running })
 	}
 	return nil
+}
+
+// awaitTrialKey continues a replay of stopped keys once the first key has reached the next step, and stops it if the key does not.
+// The group may be the wrong one or still faulty, and one message is then the least harm.
+func (w *work) awaitTrialKey(ctx context.Context) error {
+	if w.trialConsumed.IsZero() {
+		w.trialConsumed, w.trialInterval = time.Now(), 0
+	}
+	h, err := w.history(ctx, &w.job)
+	if err != nil {
+		return err
+	}
+	c, err := w.recheck(ctx, &w.job, h, []trail.Message{{ID: w.job.TrialID}})
+	if err != nil {
+		return err
+	}
+	mayBeFiltered := h.Habit != flows.PassesAll
+	switch {
+	case !c.stopped[w.job.TrialID] || mayBeFiltered:
+		return w.save(ctx, func(j *Job) { j.State = Running })
+	case h.IsUnderway(w.trialConsumed.UnixMicro(), c.at.UnixMicro()):
+		return nil
+	}
+	return w.end(ctx, Stopped, CauseTrialStopped, "")
 }
 
 // trialResult reports whether the group has consumed the copy that a job stored, and whether it has failed on it.

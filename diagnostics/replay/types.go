@@ -116,11 +116,12 @@ const (
 
 // Values of Replay.Cause.
 const (
-	CauseUser        = "user"         // a user stopped it
-	CauseTrialFailed = "trial-failed" // the group failed to consume the first message
-	CauseFailed      = "failed"       // it cannot continue
-	CauseUnderway    = "underway"     // the keys of the next messages may still arrive
-	CauseRetrying    = "retrying"     // a step has failed and is being repeated
+	CauseUser         = "user"          // a user stopped it
+	CauseTrialFailed  = "trial-failed"  // the group failed to consume the first message
+	CauseTrialStopped = "trial-stopped" // the group consumed the first message, but its key did not reach the next step
+	CauseFailed       = "failed"        // it cannot continue
+	CauseUnderway     = "underway"      // the keys of the next messages may still arrive
+	CauseRetrying     = "retrying"      // a step has failed and is being repeated
 )
 
 // Replay is a replay with its progress.
@@ -134,7 +135,7 @@ type Replay struct {
 	UpdatedAt int64    `json:"updatedAt"` // when its state or progress last changed, Unix ms
 	// trying (waiting for the group to consume the first message), running, stopped or done
 	State string `json:"state"`
-	// why it has stopped or makes no progress: user, trial-failed, failed, underway or retrying
+	// why it has stopped or makes no progress: user, trial-failed, trial-stopped, failed, underway or retrying
 	Cause    string `json:"cause,omitempty"`
 	Detail   string `json:"detail,omitempty"`  // the user who stopped it, or the error
 	TrialID  string `json:"trialId,omitempty"` // ID of the message that was delivered first, as a trial

@@ -49,8 +49,11 @@ func TestAFlowByBusinessID(t *testing.T) {
 	for _, k := range list.Keys {
 		got = append(got, k.Key)
 	}
-	if !slices.Equal(got, want) || list.Row.IDField != "orderSn" || list.Row.NextIDField != "order_no" || len(list.Notes) > 0 {
+	if !slices.Equal(got, want) || list.Row.IDField != "orderSn" || list.Row.NextIDField != "order_no" {
 		t.Errorf("got %q, want %q: %+v", got, want, list)
+	}
+	if len(list.Notes) != 1 || list.Notes[0].Code != "doubt-held" || !list.ReplayNeedsCheck { // no newer order has been booked
+		t.Errorf("got the notes %+v", list.Notes)
 	}
 	if _, text := f.request("admin", "/flows/stopped/export"+link+"&format=csv"); strings.Count(text, "\n1790000") != len(want) {
 		t.Errorf("the export has %s", text)

@@ -40,7 +40,7 @@ export const findings = {
     cluster: 'Open cluster',
     review: 'Review',
     analysis: 'Analyze',
-    flows: 'Show stopped keys',
+    flows: 'Show these keys',
     reconciliation: 'Reconcile',
     transactions: 'View transactions',
     other: 'Open',

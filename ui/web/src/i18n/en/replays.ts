@@ -13,7 +13,8 @@ export const replays = {
     stored: 'Deliver again the messages that match this search.',
     effect: 'Deliver again the affected messages of this review.',
     ids: 'Deliver these messages again.',
-    unfollowed: 'Deliver again the messages that the group acknowledged, but whose keys never reached the next step.',
+    unfollowed:
+      'Deliver again the messages that the group acknowledged, but whose keys have not reached the next step.',
   } as Record<string, string>,
   selections: {
     acknowledged: 'Acknowledged messages',
@@ -76,7 +77,7 @@ export const replays = {
   started: 'Started',
   state: 'State',
   states: {
-    trying: 'Waiting for the group to consume the first message',
+    trying: 'Waiting for the result of the first message',
     running: 'Running',
     stopped: 'Stopped',
     done: 'Done',
@@ -85,6 +86,8 @@ export const replays = {
     user: (by) => `Stopped by ${by}`,
     'trial-failed': () => 'Stopped: the group failed to consume the first message',
     failed: (error) => `Stopped: ${error}`,
+    'trial-stopped': () =>
+      'Stopped: the key of the first message did not arrive. Check that this is the right group, and that it is fixed',
     underway: () => 'Waiting for keys that may still arrive',
     retrying: (error) => `Delayed: ${error}`,
   } as Record<string, (detail: string) => string>,
@@ -98,7 +101,7 @@ export const replays = {
   selection: 'Selection',
   topics: 'Topics',
   step: 'Step',
-  notReached: 'Never reached',
+  notReached: 'Not reached',
   followedBy: 'Followed by',
   keyPrefix: 'Key prefix',
   idField: 'ID field',

@@ -41,7 +41,7 @@ export const findings: typeof english = {
     cluster: '查看集群',
     review: '复盘',
     analysis: '分析',
-    flows: '查看中断的 Key',
+    flows: '查看这些 Key',
     reconciliation: '对账',
     transactions: '查看事务消息',
     other: '查看',

@@ -37,7 +37,13 @@ export function FlowsPage(): ReactNode {
     if (isSelected(r)) choose(start)
     else
       set(
-        { ...noStep, topic: from, next: stepName(r.step), reason, flow: start === from ? undefined : (start ?? allFlows) },
+        {
+          ...noStep,
+          topic: from,
+          next: stepName(r.step),
+          reason,
+          flow: start === from ? undefined : (start ?? allFlows),
+        },
         false,
       )
   }

@@ -42,7 +42,9 @@ export function Stopped({ link, close }: { link: StoppedQuery; close: () => void
         </h2>
         {s && (
           <>
-            {s.replay && s.row.group && <ReplayButton group={s.row.group} selection={s.replay} fixed primary={!s.replayNeedsCheck} />}
+            {s.replay && s.row.group && (
+              <ReplayButton group={s.row.group} selection={s.replay} fixed primary={!s.replayNeedsCheck} />
+            )}
             {s.rule && <Notify rule={s.rule} existing={s.existingRule} />}
             {s.matching > 0 && (
               <ExportMenu
@@ -59,7 +61,7 @@ export function Stopped({ link, close }: { link: StoppedQuery; close: () => void
           {t.close} <kbd>Esc</kbd>
         </button>
       </header>
-      {(link.group || s?.notes.some((n) => n.code.startsWith('group-'))) && (
+      {(link.group || unproven || (s && !s.row.group && !s.row.steady)) && (
         <GroupChoice value={link.group} candidates={unproven ? [unproven] : s?.row.candidates} />
       )}
       <JobBar job={job} />
@@ -75,7 +77,7 @@ function Result({ stopped: s, reason }: { stopped: StoppedKeys; reason?: string 
   const [, set] = useUrl()
   const openMessage = useOpenMessage()
   const { group, from } = s.row
-  const columns = useColumns(group, s.row.byTrace, s.row.idField)
+  const columns = useColumns(s.row.byTrace, s.row.idField)
   const filter = (id: string | undefined, label: string): ReactNode => (
     <button
       key={id ?? ''}
@@ -147,7 +149,7 @@ function Result({ stopped: s, reason }: { stopped: StoppedKeys; reason?: string 
   )
 }
 
-function useColumns(group: string, byTrace: boolean, idField: string): Column<StoppedKey>[] {
+function useColumns(byTrace: boolean, idField: string): Column<StoppedKey>[] {
   const t = useT()
   const w = t.flows
   return useMemo(
@@ -170,8 +172,8 @@ function useColumns(group: string, byTrace: boolean, idField: string): Column<St
         width: 210,
         value: (k) => w.reasons[k.reason] ?? k.reason,
         render: (k) =>
-          k.reason === 'dead' && group ? (
-            <AppLink to="/dlq/$group" params={{ group }} search={{ key: byTrace ? undefined : k.key }}>
+          k.reason === 'dead' && k.group ? (
+            <AppLink to="/dlq/$group" params={{ group: k.group }} search={{ key: byTrace ? undefined : k.key }}>
               {w.reasons.dead}
             </AppLink>
           ) : k.awaits ? (
@@ -200,7 +202,7 @@ function useColumns(group: string, byTrace: boolean, idField: string): Column<St
         ),
       },
     ],
-    [t, w, group, byTrace, idField],
+    [t, w, byTrace, idField],
   )
 }
 
