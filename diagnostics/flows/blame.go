@@ -5,7 +5,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/diagnostics/traffic"
+	"github.com/contrailmq/contrail/diagnostics/sender"
 )
 
 // MayBlameWrongGroup reports whether a row's inferred group may only send to an invisible step, whose consumer then sends the later
@@ -17,8 +17,7 @@ func (s *Survey) MayBlameWrongGroup(r *Row, groups []inspect.Group, mayHideSteps
 	if !r.link.byID() && !mayHideSteps && !s.excludesTopics {
 		return false
 	}
-	own := slices.IndexFunc(groups, func(g inspect.Group) bool { return g.Name == r.Group })
-	if r.GroupEvidence != ByClient || own < 0 {
+	if r.GroupEvidence != ByClient {
 		return r.GroupEvidence == ByTiming
 	}
 	// A shared client or process proves no more than timing if it also consumes a topic that is in no flow.
@@ -26,11 +25,5 @@ func (s *Survey) MayBlameWrongGroup(r *Row, groups []inspect.Group, mayHideSteps
 		_, isRetry := message.OwnerOf(sub.Topic)
 		return !isRetry && !slices.ContainsFunc(s.Links, func(l *Link) bool { return l.From.Topic == sub.Topic || l.To.Topic == sub.Topic })
 	}
-	clients := groups[own].ClientIDs()
-	runsBeside := func(m inspect.Member) bool {
-		return slices.ContainsFunc(clients, func(id string) bool { return id == m.ClientID || traffic.SameProcess(id, m.ClientID) })
-	}
-	return slices.ContainsFunc(groups, func(g inspect.Group) bool {
-		return g.Name != r.Group && !g.System && slices.ContainsFunc(g.Subscriptions, isUnlinked) && slices.ContainsFunc(g.Members, runsBeside)
-	})
+	return sender.MayHaveHiddenRival(r.Group, groups, isUnlinked)
 }

@@ -24,6 +24,8 @@ type Link struct {
 	Producer             string // the producer group of the latest message on the link
 	// Alternatives lists the steps to which keys go instead of To.
 	Alternatives []trail.FlowStep
+	// Predecessors lists the other steps that nearly every key passes before it reaches To. To may wait for them.
+	Predecessors []trail.FlowStep
 	// Fields and NextFields are as in trail.FollowUp. Both are empty unless business IDs are followed.
 	Fields, NextFields []string
 
@@ -82,9 +84,10 @@ func (s *Survey) discover(ctx context.Context) error {
 		return err
 	}
 	var joined []*Link
+	origins := s.origins()
 	for _, search := range searches {
 		all := slices.DeleteFunc(search.candidates, func(c *candidate) bool {
-			c.findPerformer(s.q.NowMicros)
+			c.findPerformer(origins, s.q.NowMicros)
 			// Timing cannot link sequential keys: two unrelated producers with the same rate send each number a fixed time apart.
 			isChance := !c.isRelated && (c.identity == 0 && search.mayBeChance(c) || c.identity > 0 && s.identityMayBeChance(search.index, c))
 			if isChance && !s.needsEvidence(c) {
@@ -97,10 +100,11 @@ func (s *Survey) discover(ctx context.Context) error {
 		}
 		chosen := search.choose(slices.Clone(all))
 		for _, c := range all {
+			c.contest(all)
 			if slices.Contains(chosen, c) {
-				s.Links = append(s.Links, s.linkOf(search.index, c))
+				s.Links = append(s.Links, s.linkOf(search.index, c, all))
 			} else if slices.ContainsFunc(chosen, c.joins) {
-				joined = append(joined, s.linkOf(search.index, c))
+				joined = append(joined, s.linkOf(search.index, c, all))
 			}
 		}
 	}
@@ -163,10 +167,9 @@ func (s *Survey) positionOfKey(c *candidate, p pair) int {
 // maxKeysOfCase is the number of keys beyond which a message is a batch of cases.
 const maxKeysOfCase = 4
 
-func (s *Survey) linkOf(x *index, c *candidate) *Link {
+func (s *Survey) linkOf(x *index, c *candidate, all []*candidate) *Link {
 	l := &Link{From: c.from, To: c.to, KeyPrefix: c.prefix, ByTrace: c.trace, Reused: x.isReused(c),
-		Group: c.group, GroupEvidence: c.evidence, found: c.family}
-	l.Producer = c.pairs[len(c.pairs)-1].later.ProducerGroup
+		Group: c.Sender.Group, GroupEvidence: c.groupEvidence(), Producer: c.producer, found: c.family}
 	if s.leavesKeysBehind(x, c) {
 		l.Reused, l.position = true, slices.Index(c.pairs[0].earlier.Keys, c.pairs[0].key)+1
 		if c.identity > 0 {
@@ -174,7 +177,12 @@ func (s *Survey) linkOf(x *index, c *candidate) *Link {
 		}
 	}
 	if l.Group == "" {
-		l.Candidates = c.holders
+		l.Candidates = c.Candidates
+	}
+	for _, other := range all {
+		if other != c && c.isAccompaniedBy(other) {
+			l.Predecessors = append(l.Predecessors, other.from)
+		}
 	}
 	for p := range x.keys {
 		l.Mixed = l.Mixed || p.step == c.from && c.hides(p.family)
@@ -274,6 +282,16 @@ func (t *times) inOrder() bool {
 	return len(t.between) >= minKeys && shareAbove(t.between, 0) >= mostly
 }
 
+// pull is positive if the later step waits for the second candidate, negative if it waits for the first, and 0 if the delays do not
+// show that. In a chain, a late second step delays the later one. Beside it, a late second step only shortens the time that is left.
+func (t *times) pull() float64 {
+	pull := rankCorrelation(t.between, t.afterFirst) + rankCorrelation(t.between, t.afterSecond)
+	if math.Abs(pull) > max(0.4, 5/math.Sqrt(float64(len(t.between)))) {
+		return pull
+	}
+	return 0
+}
+
 // isChain reports whether the later step follows the second of two candidates, rather than running beside it.
 func (x *index) isChain(first, second *candidate, t times) bool {
 	if shareAbove(t.afterSecond, 0) < mostly { // a scheduled message was sent before it
@@ -282,21 +300,21 @@ func (x *index) isChain(first, second *candidate, t times) bool {
 	if first.strength != second.strength && max(first.strength, second.strength) >= relatedHolder {
 		return second.strength > first.strength
 	}
-	// In a chain, a late second step delays the later one. Beside it, a late second step only shortens the time that is left.
-	pull := rankCorrelation(t.between, t.afterFirst) + rankCorrelation(t.between, t.afterSecond)
-	if math.Abs(pull) > max(0.4, 5/math.Sqrt(float64(len(t.between)))) && (pull < 0 || second.strength >= first.strength) {
+	if pull := t.pull(); pull < 0 || pull > 0 && second.strength >= first.strength {
 		return pull > 0
 	}
+	// If the first step has only one consumer group, and that is busy sending the second, the flow continues from the second.
+	oneHandlerSendsBoth := float64(t.sameProducer) >= mostly*float64(len(t.between))
 	switch {
 	case first.strength != second.strength:
 		return second.strength > first.strength
 	case second.strength >= relatedHolder:
 		return true
 	case second.strength == noHolder:
-		return second.from.Topic == second.to.Topic || x.isRequired(first, second)
+		continuesFromSecond := len(first.Readers) == 1 && len(second.Readers) > 0 && !oneHandlerSendsBoth
+		return second.from.Topic == second.to.Topic || continuesFromSecond || x.isRequired(first, second)
 	}
-	oneHandlerSendsBoth := float64(t.sameProducer) >= mostly*float64(len(t.between))
-	return len(first.holders) == 1 && !oneHandlerSendsBoth
+	return len(first.Holders) == 1 && !oneHandlerSendsBoth
 }
 
 // isRequired reports whether many keys of the first candidate miss the second, and none of those reaches the later step.

@@ -222,6 +222,12 @@ func TestDiscovery(t *testing.T) {
 				w.send("a/paid", at+w.about(30*second), key)
 			}
 		}, "a/new>a/paid:"},
+		{"a user who responds to a mail", func(w *world, i int, at int64, key string) {
+			w.send("a", at, key, "g")
+			if w.send("b", at+w.about(20*ms), key, "mailer"); i%3 > 0 {
+				w.send("c", at+w.about(30*second), key)
+			}
+		}, "a>b:g b>c:"},
 		{"tags that lead to the same topic", func(w *world, i int, at int64, key string) {
 			w.send([]string{"a/east", "a/west"}[i%2], at, key, "g")
 			w.send("b", at+w.about(20*ms), key)

@@ -172,7 +172,8 @@ func (x *idSample) add(m *trail.Message) error {
 	values := &carrier{m.Keys, m.IDs}
 	switch {
 	case m.Hidden():
-		x.undelivered = append(x.undelivered, &seen{Message: trail.Message{Topic: topic, Tag: m.Tag}, values: values})
+		hidden := undeliveredOf(m)
+		hidden.values, x.undelivered = values, append(x.undelivered, hidden)
 	case known != nil:
 		known.values = values
 	default:

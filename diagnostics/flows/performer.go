@@ -2,20 +2,19 @@ package flows
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/compare"
-	"github.com/contrailmq/contrail/diagnostics/traffic"
+	"github.com/contrailmq/contrail/diagnostics/sender"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Values of Link.GroupEvidence, the strongest first. Each requires that the group held the earlier message when the later one was sent.
+// Values of Link.GroupEvidence, the strongest first. Package sender has the rules.
 const (
 	ByClient = "client" // the producer has the client ID, or runs in the process, of the consumer that held it
 	ByName   = "name"   // the producer group is named after the consumer group
-	ByTiming = "timing" // no other group held it
+	ByTiming = "timing" // nothing else can explain the later message
 	ByUser   = "user"   // the request has named it
 )
 
@@ -33,10 +32,9 @@ type handling = compare.Consumed
 
 // A performer is the consumer group that sends a candidate's later messages, as far as deliveries show.
 type performer struct {
-	holders  []string // the groups that held the earlier messages at that time
-	group    string
-	evidence string
-	strength int
+	sender.Result
+	producer string // the producer group of the latest message
+	strength int    // of the evidence that the later step directly follows the earlier one
 	// isRelated reports whether any of the holders shares the later producer's client, process or name.
 	isRelated bool
 }
@@ -100,62 +98,118 @@ func (s *Survey) readHandlers(ctx context.Context, wanted []*seen) error {
 	return err
 }
 
-// held reports whether a consumer had a message at a time.
-func held(h *handling, at int64) bool {
-	if h.Failed { // a retry may have succeeded at any time
-		return traffic.Held(h.SentMicros, at, at)
+// origins has what the sample shows about producers.
+type origins struct {
+	producers sender.Producers
+	// deferred has the scheduled and half messages by ID. Only they have the producer and the time of the send.
+	deferred map[string]*seen
+}
+
+// undeliveredOf returns what a sample keeps of a scheduled or half message, apart from its keys.
+func undeliveredOf(m *trail.Message) *seen {
+	return &seen{Message: trail.Message{ID: m.ID, Topic: m.Destination(), Tag: m.Tag, AppendedMicros: m.AppendedMicros,
+		ProducerGroup: m.ProducerGroup, ProducerClient: m.ProducerClient, ProducerAddr: m.ProducerAddr}}
+}
+
+func (s *Survey) origins() *origins {
+	o, known := &origins{sender.Producers{}, map[string]*seen{}}, map[[2]string]bool{}
+	for _, m := range slices.Concat(s.messages, s.undelivered) {
+		if id := [2]string{m.ProducerClient, m.ProducerGroup}; !known[id] {
+			known[id] = true
+			o.producers.Add(sender.ProducerOf(&m.Message))
+		}
 	}
-	return traffic.Held(h.SentMicros, h.SettledMicros, at)
+	for _, m := range s.undelivered {
+		if first := o.deferred[m.ID]; first == nil || m.AppendedMicros < first.AppendedMicros {
+			o.deferred[m.ID] = m
+		}
+	}
+	return o
+}
+
+// original returns a message as its producer has sent it.
+func (o *origins) original(m *seen) *seen {
+	if first := o.deferred[m.ID]; first != nil && first.Topic == m.Topic {
+		return first
+	}
+	return m
+}
+
+func (o *origins) sendOf(p pair) sender.Send {
+	later, origin := o.original(p.later), sender.ProducerOf(&o.original(p.earlier).Message)
+	send := sender.Send{Producer: sender.ProducerOf(&later.Message), AtMicros: later.sentMicros(),
+		IsDeferred: later != p.later || later.Timing == trail.TimingFired}
+	for _, h := range p.earlier.handlers {
+		d := sender.Delivery{Reader: sender.Reader{Group: h.Group}, Consumer: sender.ClientOf(h.ClientID, h.Addr), Origin: origin,
+			FromMicros: h.SentMicros, ToMicros: h.SettledMicros, SharesTrace: p.later.TraceIn != "" && p.later.TraceIn == p.earlier.TraceIn}
+		if h.Failed { // a retry may have succeeded at any time
+			d.ToMicros = send.AtMicros
+		}
+		send.Deliveries = append(send.Deliveries, d)
+	}
+	return send
 }
 
 // findPerformer sets the candidate's performer from the handlers of its probes.
-func (c *candidate) findPerformer(nowMicros int64) {
-	type tally struct{ held, client, process, name int }
-	tallies, probed, ownSends := map[string]*tally{}, 0, 0
+func (c *candidate) findPerformer(o *origins, nowMicros int64) {
+	var sends []sender.Send
+	ownSends := 0
 	for _, p := range c.probes(nowMicros) {
-		if len(p.earlier.handlers) == 0 {
-			continue
-		}
-		probed++
-		ownSends += order(p.earlier.ProducerClient == p.later.ProducerClient)
-		for i := range p.earlier.handlers {
-			h := &p.earlier.handlers[i]
-			if !held(h, p.later.sentMicros()) {
-				continue
-			}
-			if tallies[h.Group] == nil {
-				tallies[h.Group] = &tally{}
-			}
-			t := tallies[h.Group]
-			t.held++
-			t.client += order(h.ClientID != "" && h.ClientID == p.later.ProducerClient)
-			t.process += order(traffic.SameProcess(h.ClientID, p.later.ProducerClient))
-			t.name += order(traffic.NamedAlike(h.Group, p.later.ProducerGroup))
+		if len(p.earlier.handlers) > 0 {
+			sends = append(sends, o.sendOf(p))
+			ownSends += order(o.original(p.earlier).ProducerClient == o.original(p.later).ProducerClient)
 		}
 	}
-	usual := func(count func(*tally) int) []string {
-		return slices.DeleteFunc(slices.Sorted(maps.Keys(tallies)), func(g string) bool {
-			return 3*probed < minKeys || float64(count(tallies[g])) < mostly*float64(probed)
-		})
+	c.producer = o.original(c.pairs[len(c.pairs)-1].later).ProducerGroup
+	if 3*len(sends) < minKeys {
+		return
 	}
-	c.holders = usual(func(t *tally) int { return t.held })
-	byClient, byName := usual(func(t *tally) int { return t.client }), usual(func(t *tally) int { return t.name })
-	byProcess := usual(func(t *tally) int { return t.process })
-	// A producer that sends both messages needs no consumer, and a consumer holds the first by coincidence.
-	sendsBoth := float64(ownSends) >= mostly*float64(probed)
-	switch {
-	case len(byClient) == 1:
-		c.group, c.evidence, c.strength = byClient[0], ByClient, sameClient
-	case len(byName) == 1:
-		c.group, c.evidence, c.strength = byName[0], ByName, relatedHolder
-	case sendsBoth && len(byClient) == 0:
-		c.holders = nil
-	case len(byProcess) == 1:
-		c.group, c.evidence, c.strength = byProcess[0], ByClient, relatedHolder
-	case len(c.holders) == 1:
-		c.group, c.evidence, c.strength = c.holders[0], ByTiming, someHolder
-	case len(c.holders) > 1:
+	c.Result = sender.Identify(sends, o.producers)
+	oneProducerSendsBoth := float64(ownSends) >= mostly*float64(len(sends))
+	isHeld := slices.ContainsFunc(c.Candidates, func(group string) bool { return slices.Contains(c.Holders, group) })
+	switch isTied := c.Evidence != "" && c.Evidence != sender.ByTiming; {
+	case c.Evidence == sender.ByClient && isHeld:
+		c.strength, c.isRelated = sameClient, true
+	case isTied:
+		// A producer that numbers two kinds of messages needs no consumer, and one in its process holds the first by coincidence.
+		c.strength, c.isRelated = relatedHolder, isHeld && (c.Evidence == sender.ByName || !oneProducerSendsBoth)
+	case len(c.Holders) > 0 && !oneProducerSendsBoth:
 		c.strength = someHolder
 	}
-	c.isRelated = c.strength != noHolder && len(byClient)+len(byName)+len(byProcess) > 0
+}
+
+// contest withdraws a candidate's group if another step's consumer explains the same messages as well. The delays can refute
+// that explanation.
+func (c *candidate) contest(all []*candidate) {
+	for _, rival := range all {
+		if rival == c || !c.isAccompaniedBy(rival) {
+			continue
+		}
+		t := timesOf(rival, c)
+		if waitsForOwnStep := t.pull() > 0; !waitsForOwnStep {
+			c.Contest(&rival.Result)
+		}
+	}
+}
+
+// isAccompaniedBy reports whether another candidate precedes nearly all of a candidate's later messages too.
+func (c *candidate) isAccompaniedBy(other *candidate) bool {
+	both := 0
+	for later := range c.earlier {
+		both += order(other.earlier[later] != nil)
+	}
+	return float64(both) >= mostly*float64(len(c.earlier))
+}
+
+// groupEvidence returns the value of Link.GroupEvidence.
+func (p *performer) groupEvidence() string {
+	switch {
+	case p.Sender.Group == "":
+		return ""
+	case p.Evidence == sender.ByName:
+		return ByName
+	case p.Evidence == sender.ByTiming:
+		return ByTiming
+	}
+	return ByClient
 }

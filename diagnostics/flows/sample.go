@@ -304,7 +304,9 @@ func (s *Survey) tryToRead(ctx context.Context, windows []Period) error {
 				return errSampleFull
 			}
 			if m.Hidden() {
-				s.undelivered = append(s.undelivered, &seen{Message: trail.Message{Topic: m.RealTopic, Tag: m.Tag, Keys: m.Keys, TraceIn: m.TraceIn}})
+				hidden := undeliveredOf(m)
+				hidden.Keys, hidden.TraceIn = m.Keys, m.TraceIn
+				s.undelivered = append(s.undelivered, hidden)
 				return nil
 			}
 			copied, key := copyOf{m.Topic, m.Tag, m.ID}, copyOf{m.Topic, m.Tag, m.TraceIn + joinKeys(m.Keys)}

@@ -1,10 +1,11 @@
 package journey
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
-	"github.com/contrailmq/contrail/diagnostics/traffic"
+	"github.com/contrailmq/contrail/diagnostics/sender"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
@@ -18,14 +19,12 @@ type Cause struct {
 	Evidence string `json:"evidence"`
 }
 
-// Values of Cause.Evidence, the strongest first.
-var causeEvidence = []string{"trace", "client", "name", "process"}
-
 // A holding is the time for which one consumer had a message.
 type holding struct {
-	group, client string
-	from, to      int64    // to is 0 if the delivery has no outcome
-	spans         []string // the handler's reported spans, each as its trace ID and its own ID
+	group    string
+	consumer sender.Client
+	from, to int64    // to is 0 if the delivery has no outcome
+	spans    []string // the handler's reported spans, each as its trace ID and its own ID
 }
 
 // holdingsOf returns each delivery of a send's copies, up to its first outcome.
@@ -35,7 +34,7 @@ func holdingsOf(copies []trail.Message, life *trail.Lifecycle) (all []holding) {
 		for k := range life.Deliveries {
 			d := &life.Deliveries[k]
 			if m.In(d.Broker, d.Topic, d.QueueID, d.From, d.To) && !fate.Passage(d, m).Excludes() {
-				all = append(all, holding{d.Group, d.Client, d.SentMicros, outcomeMicros(d, m, life.Settlements), spansOf(d, life.Attempts)})
+				all = append(all, holding{d.Group, sender.ClientOf(d.Client, d.Addr), d.SentMicros, outcomeMicros(d, m, life.Settlements), spansOf(d, life.Attempts)})
 			}
 		}
 	}
@@ -66,60 +65,33 @@ func outcomeMicros(d *trail.Delivery, m *trail.Message, settlements []trail.Sett
 	return first
 }
 
-// findCauses sets the cause of each message for which exactly one earlier message and group have the best evidence. A wrong parent
-// would send its reader to the wrong service, so timing alone is never enough.
+// findCauses sets the cause of each message that only one earlier message and group can explain. The timing of a single message
+// proves nothing, so it is never enough.
 func (j *Journey) findCauses() {
+	producers := sender.Producers{}
 	for i := range j.Stops {
-		if j.Stops[i].Kind == Sent {
-			j.Stops[i].Cause = causeOf(&j.Stops[i].first, j.Stops[:i])
+		producers.Add(sender.ProducerOf(&j.Stops[i].first))
+	}
+	for i := range j.Stops {
+		if j.Stops[i].Kind != Sent {
+			continue
+		}
+		r := sender.Identify([]sender.Send{sendOf(&j.Stops[i].first, j.Stops[:i])}, producers)
+		if r.Sender.Group != "" && r.Evidence != sender.ByTiming {
+			j.Stops[i].Cause = &Cause{Stop: r.Sender.Message, Group: r.Sender.Group, Evidence: string(r.Evidence)}
 		}
 	}
 }
 
-func causeOf(m *trail.Message, earlier []Stop) *Cause {
-	for _, evidence := range causeEvidence {
-		var fitting []Cause
-		for i := range earlier {
-			for _, h := range earlier[i].holdings {
-				c := Cause{Stop: i, Group: h.group, Evidence: evidence}
-				if h.covers(m) && h.tiedBy(evidence, m, &earlier[i].first) && !slices.Contains(fitting, c) {
-					fitting = append(fitting, c)
-				}
-			}
-		}
-		if len(fitting) > 1 { // the group held several messages of the key, and only a trace can distinguish them
-			fitting = slices.DeleteFunc(fitting, func(c Cause) bool { return m.TraceIn == "" || earlier[c.Stop].first.TraceIn != m.TraceIn })
-			if len(fitting) != 1 {
-				return nil
-			}
-		}
-		if len(fitting) == 1 {
-			return &fitting[0]
+func sendOf(m *trail.Message, earlier []Stop) sender.Send {
+	send := sender.Send{Producer: sender.ProducerOf(m), AtMicros: cmp.Or(max(m.ReceivedMicros, 0), m.AppendedMicros), IsDeferred: m.Hidden()}
+	for i := range earlier {
+		first := &earlier[i].first
+		for _, h := range earlier[i].holdings {
+			send.Deliveries = append(send.Deliveries, sender.Delivery{Reader: sender.Reader{Group: h.group, Message: i}, Consumer: h.consumer,
+				Origin: sender.ProducerOf(first), FromMicros: h.from, ToMicros: h.to, SharesTrace: m.TraceIn != "" && m.TraceIn == first.TraceIn,
+				HasSpan: m.ParentIn != "" && slices.Contains(h.spans, m.TraceIn+m.ParentIn)})
 		}
 	}
-	return nil
-}
-
-// covers reports whether the consumer had its message when m was sent.
-func (h *holding) covers(m *trail.Message) bool {
-	sent := m.ReceivedMicros
-	if sent <= 0 {
-		sent = m.AppendedMicros
-	}
-	return traffic.Held(h.from, h.to, sent)
-}
-
-// tiedBy reports whether one kind of evidence ties the producer of m to the consumer that held the message earlier.
-func (h *holding) tiedBy(evidence string, m, earlier *trail.Message) bool {
-	switch evidence {
-	case "trace":
-		return m.ParentIn != "" && slices.Contains(h.spans, m.TraceIn+m.ParentIn)
-	case "client":
-		return h.client != "" && h.client == m.ProducerClient
-	case "name":
-		return traffic.NamedAlike(h.group, m.ProducerGroup)
-	}
-	// A producer that sends both messages needs no consumer, and one in its process holds the first by coincidence.
-	sendsBoth := m.ProducerClient == earlier.ProducerClient
-	return !sendsBoth && traffic.SameProcess(h.client, m.ProducerClient)
+	return send
 }

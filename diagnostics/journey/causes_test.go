@@ -41,7 +41,12 @@ func TestCauses(t *testing.T) {
 			s.payment.ProducerClient = "10.0.0.7@4711#2"
 			deliver(s, "audit", "10.0.0.7@4711#3", 1)
 		}, nil},
+		"the name of the process's only producer group": {func(s *scene) {
+			s.payment.ProducerClient, s.payment.ProducerGroup = "10.0.0.7@4711#2", "audit-out"
+			deliver(s, "audit", "10.0.0.7@4711#3", 1)
+		}, nil},
 		"a name tells those apart": {func(s *scene) {
+			s.second.ProducerClient, s.second.ProducerGroup = "10.0.0.7@4711#4", "billing-out"
 			s.payment.ProducerClient, s.payment.ProducerGroup = "10.0.0.7@4711#2", "audit-out"
 			deliver(s, "audit", "10.0.0.7@4711#3", 1)
 		}, &Cause{0, "audit", "name"}},
@@ -62,6 +67,7 @@ func TestCauses(t *testing.T) {
 	} {
 		s := scene{order: sent("A", "orders", second), second: sent("B", "orders", second+1), payment: sent("C", "payments", 3*second)}
 		s.second.QueueOffset = 1
+		s.order.ProducerClient, s.second.ProducerClient = "10.0.0.1@900#1", "10.0.0.1@900#1"
 		deliver(&s, "billing", consumer, 1)
 		c.change(&s)
 		j := Of([]trail.Message{s.order, s.second, s.payment}, nil)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/diagnostics/compare"
+	"github.com/contrailmq/contrail/diagnostics/sender"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -58,11 +59,11 @@ func chainsOf(l *Input) *chains {
 		unnamed: map[string]map[string]bool{}, traced: map[chain]int{}}
 	for i := range l.Traffic.Taken {
 		f := &l.Traffic.Taken[i]
-		p := locationOf(f.Client, f.Addr)
-		put(c.ofProcess, p.process, f.Group)
-		put(c.ofHost, p.host, f.Group)
-		if p.process == "" {
-			put(c.unnamed, p.host, f.Group)
+		p := sender.ClientOf(f.Client, f.Addr)
+		put(c.ofProcess, p.Process(), f.Group)
+		put(c.ofHost, p.Host(), f.Group)
+		if p.Process() == "" {
+			put(c.unnamed, p.Host(), f.Group)
 		}
 	}
 	c.countTraced(l.Consumed)
@@ -90,12 +91,12 @@ type link struct {
 // the consumers is unknown, it matches by host instead. If traces confirm some of the groups, it returns only those.
 // It returns nil if several groups match only by host and no trace confirms any of them.
 func (c *chains) groupsOf(f *trail.ClientCount) (list []link) {
-	p := locationOf(f.Client, f.Addr)
-	groups, proof := c.ofProcess[p.process], Process
-	if p.process == "" {
-		groups, proof = c.ofHost[p.host], Host
+	p := sender.ClientOf(f.Client, f.Addr)
+	groups, proof := c.ofProcess[p.Process()], Process
+	if p.Process() == "" {
+		groups, proof = c.ofHost[p.Host()], Host
 	} else if len(groups) == 0 {
-		groups, proof = c.unnamed[p.host], Host
+		groups, proof = c.unnamed[p.Host()], Host
 	}
 	proven := false
 	for g := range groups {
@@ -115,17 +116,7 @@ func (c *chains) groupsOf(f *trail.ClientCount) (list []link) {
 	return list
 }
 
-// sameOrigin reports whether a producer and a consumer run in the same process or, if that is unknown, on the same
-// host.
-func sameOrigin(sender, consumer location) bool {
-	if sender.process != "" && consumer.process != "" {
-		return sender.process == consumer.process
-	}
-	return sender.host != "" && sender.host == consumer.host
-}
-
-// countTraced counts the messages that carry the trace ID of a message that their producer had consumed earlier. The shared trace
-// ID proves nothing if several groups of the process had received it, or if the process may have sent the earlier message too.
+// countTraced counts the messages that carry the trace ID of a message that their producer had consumed earlier.
 func (c *chains) countTraced(all []compare.Consumed) {
 	delivered := map[string][]*compare.Consumed{}
 	for i := range all {
@@ -146,19 +137,17 @@ func (c *chains) countTraced(all []compare.Consumed) {
 }
 
 // tracedGroup returns the only group that can have passed its trace on to m, or "".
-func tracedGroup(m *compare.Consumed, ofTrace []*compare.Consumed) (group string) {
-	sender := locationOf(m.ProducerClient, m.ProducerAddr)
+func tracedGroup(m *compare.Consumed, ofTrace []*compare.Consumed) string {
+	send := sender.Send{Producer: sender.ProducerOf(m.Message), AtMicros: m.ReceivedMicros, IsDeferred: m.Hidden()}
 	for _, before := range ofTrace {
-		receivedEarlier := before.ID != m.ID && before.SentMicros <= m.ReceivedMicros && sameOrigin(sender, locationOf(before.ClientID, before.Addr))
-		if !receivedEarlier {
-			continue
+		if before.ID != m.ID && before.SentMicros <= m.ReceivedMicros {
+			send.Deliveries = append(send.Deliveries, sender.Delivery{Reader: sender.Reader{Group: before.Group},
+				Consumer: sender.ClientOf(before.ClientID, before.Addr), Origin: sender.ProducerOf(before.Message),
+				FromMicros: before.SentMicros, ToMicros: before.SettledMicros, SharesTrace: true})
 		}
-		origin := locationOf(before.ProducerClient, before.ProducerAddr)
-		isAnonymous := before.ProducerClient == "" && origin.host == ""
-		if isAnonymous || sameOrigin(sender, origin) || group != "" && group != before.Group {
-			return ""
-		}
-		group = before.Group
 	}
-	return group
+	if r := sender.Identify([]sender.Send{send}, nil); r.Evidence != sender.ByTiming {
+		return r.Sender.Group
+	}
+	return ""
 }

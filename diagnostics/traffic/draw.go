@@ -8,6 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/compare"
+	"github.com/contrailmq/contrail/diagnostics/sender"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -190,7 +191,7 @@ func (d *drawing) client(k nodeKey, f *trail.ClientCount) {
 	if d.clients[k] == nil {
 		d.clients[k] = map[string]bool{}
 	}
-	d.clients[k][cmp.Or(locationOf(f.Client, f.Addr).process, f.Client, f.Addr)] = true
+	d.clients[k][cmp.Or(sender.ClientOf(f.Client, f.Addr).Process(), f.Client, f.Addr)] = true
 }
 
 type weighted struct {

@@ -1,46 +1,12 @@
 package traffic
 
 import (
-	"net"
-	"net/netip"
 	"regexp"
 	"strings"
 
+	"github.com/contrailmq/contrail/diagnostics/sender"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
-
-// A location is where a client runs. Client IDs contain the host and the process ID: 10.0.0.7@4711#88123 for remoting
-// clients, and shop-1@4711@0@2hb for gRPC clients. A custom instance name replaces the process ID.
-type location struct {
-	process string // host@pid; empty if unknown
-	host    string // the remote IP address; empty for loopback, which any client may share
-}
-
-var processPrefix = regexp.MustCompile(`^([^@]+@\d+)(?:[@#].*)?$`)
-
-func locationOf(client, addr string) (p location) {
-	if m := processPrefix.FindStringSubmatch(client); m != nil {
-		p.process = m[1]
-	}
-	host := hostOf(addr)
-	if ip, err := netip.ParseAddr(host); err == nil && !ip.IsLoopback() {
-		p.host = host
-	}
-	return p
-}
-
-// SameProcess reports whether two client IDs are known to belong to one process.
-func SameProcess(a, b string) bool {
-	process := locationOf(a, "").process
-	return process != "" && process == locationOf(b, "").process
-}
-
-func hostOf(addr string) string {
-	if h, _, err := net.SplitHostPort(addr); err == nil {
-		return h
-	}
-	return addr
-}
 
 // podSuffix matches the suffix that Kubernetes appends to the pod names of a deployment.
 var podSuffix = regexp.MustCompile(`-[bcdf-hj-np-tv-z2-9]{6,10}-[bcdf-hj-np-tv-z2-9]{5}$`)
@@ -53,7 +19,7 @@ func senderName(f *trail.ClientCount) string {
 	}
 	host, _, named := strings.Cut(f.Client, "@")
 	if !named || host == "" {
-		host = hostOf(f.Addr)
+		host = sender.HostOf(f.Addr)
 	}
 	if end := podSuffix.FindStringIndex(host); end != nil {
 		return host[:end[0]] + "-*"

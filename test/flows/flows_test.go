@@ -91,13 +91,11 @@ func testApplications(t *testing.T, keyless bool) {
 	steps, missed := l.keyedSteps(), 0
 	for pair, h := range steps {
 		if !slices.ContainsFunc(rows, func(r flows.Row) bool { return h.cause.in(r.From) && h.effect.in(r.Step) }) {
-			t.Logf("the step from %v to %v was not found", pair[0], pair[1])
+			t.Errorf("the step from %v to %v was not found", pair[0], pair[1])
 			missed++
 		}
 	}
-	if t.Logf("%d arrows; %d of %d steps that share a key were found", len(rows), len(steps)-missed, len(steps)); 10*missed > len(steps) {
-		t.Error("fewer than 90% of the steps were found")
-	}
+	t.Logf("%d arrows; %d of %d steps that share a key were found", len(rows), len(steps)-missed, len(steps))
 }
 
 func checkArrow(t *testing.T, l *ledger, r *flows.Row) {

@@ -1,0 +1,64 @@
+package flows
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// by sets the producer of the last message. All applications share one producer group.
+func (w *world) by(client string) {
+	m := &w.messages[len(w.messages)-1]
+	m.ProducerGroup, m.ProducerClient = "mall", client
+}
+
+func TestSendersOfJavaApplications(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		build func(w *world, at int64, key string)
+		want  string
+	}{
+		{"two steps in one process", func(w *world, at int64, key string) {
+			w.send("a", at, key, "g@h@200#2")
+			w.by("h@100#1")
+			at += w.about(20 * ms)
+			w.send("b", at, key, "h@h@200#3")
+			w.by("h@200#1")
+			w.send("c", at+w.about(20*ms), key)
+			w.by("h@200#1")
+		}, "a>b:g[] b>c:[h]"},
+		{"a timer of the first producer", func(w *world, at int64, key string) {
+			w.send("a", at, key, "g@h@200#2")
+			w.by("h@100#1")
+			w.send("b", at+w.about(20*ms), key)
+			w.by("h@100#4")
+		}, "a>b:[]"},
+		{"listeners of two steps in the sender's process", func(w *world, at int64, key string) {
+			w.send("a", at, key, "g@h@200#2", "h@h@300#2")
+			w.by("h@100#1")
+			w.send("b", at+w.about(ms), key, "audit@h@300#3")
+			w.by("h@200#1")
+			w.send("c", at+w.about(200*ms), key)
+			w.by("h@300#1")
+		}, "a>b:g[] b>c:[audit]"},
+		{"a step that waits for the second of those", func(w *world, at int64, key string) {
+			w.send("a", at, key, "g@h@200#2", "audit@h@300#2")
+			w.by("h@100#1")
+			at += w.about(500 * ms)
+			w.send("b", at, key, "h@h@300#3")
+			w.by("h@200#1")
+			w.send("c", at+w.about(20*ms), key)
+			w.by("h@300#1")
+		}, "a>b:g[] b>c:h[]"},
+	} {
+		w := newWorld()
+		w.each(200, func(_ int, at int64, key string) { c.build(w, at, key) })
+		var got []string
+		for _, l := range w.survey(t).Links {
+			got = append(got, fmt.Sprint(l.From, ">", l.To, ":", l.Group, l.Candidates))
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
