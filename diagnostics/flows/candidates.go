@@ -62,7 +62,7 @@ func (x *index) candidatesFor(to trail.FlowStep) []*candidate {
 	}
 	all := slices.SortedFunc(maps.Values(best), func(a, b *candidate) int { return compareSteps(a.from, b.from) })
 	all = slices.DeleteFunc(all, func(c *candidate) bool {
-		return len(c.pairs) < minKeys || float64(c.ordered) < mostly*float64(c.shared) || 50*len(c.earlier) < len(x.messages[to])
+		return len(c.pairs) < minKeys || !c.isOrdered() && !x.isLooselyOrdered(c) || 50*len(c.earlier) < len(x.messages[to])
 	})
 	if slices.ContainsFunc(all, func(c *candidate) bool { return !x.isReused(c) }) {
 		all = slices.DeleteFunc(all, x.isReused)

@@ -88,6 +88,9 @@ func (s *Survey) discover(ctx context.Context) error {
 	for _, search := range searches {
 		all := slices.DeleteFunc(search.candidates, func(c *candidate) bool {
 			c.findPerformer(origins, s.q.NowMicros)
+			if !c.isOrdered() && !c.isRelated {
+				return true
+			}
 			// Timing cannot link sequential keys: two unrelated producers with the same rate send each number a fixed time apart.
 			isChance := !c.isRelated && (c.identity == 0 && search.mayBeChance(c) || c.identity > 0 && s.identityMayBeChance(search.index, c))
 			if isChance && !s.needsEvidence(c) {
@@ -118,6 +121,14 @@ func (s *Survey) discover(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+func (c *candidate) isOrdered() bool { return float64(c.ordered) >= mostly*float64(c.shared) }
+
+// isLooselyOrdered reports whether a candidate with reused keys is in order far more often than the half that chance gives. If some
+// of its messages lack the key, their follow-ups are paired with unrelated ones. Such a candidate needs a client or a name as evidence.
+func (x *index) isLooselyOrdered(c *candidate) bool {
+	return x.isReused(c) && 4*c.ordered >= 3*c.shared
 }
 
 func (s *Survey) needsEvidence(c *candidate) bool {

@@ -62,3 +62,21 @@ func TestSendersOfJavaApplications(t *testing.T) {
 		}
 	}
 }
+
+// The follow-up of a message without the key is paired with an unrelated message, so only a client can prove the link.
+func TestAReusedKeyThatSomeEarlierMessagesLack(t *testing.T) {
+	for consumer, want := range map[string]int{"g@sender of b": 1, "g": 0} {
+		for _, keyless := range []bool{false, true} {
+			w := newWorld()
+			w.keyless = keyless
+			w.each(600, func(_ int, at int64, _ string) {
+				key := fmt.Sprint("customer-", w.IntN(80))
+				w.send("a", at, []string{key, key, ""}[w.IntN(3)], consumer)
+				w.send("b", at+w.about(20*ms), key)
+			})
+			if got := len(w.survey(t).Links); got != want {
+				t.Errorf("consumer %q, keyless %v: got %d links, want %d", consumer, keyless, got, want)
+			}
+		}
+	}
+}
