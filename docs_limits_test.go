@@ -269,6 +269,10 @@ var limits = []struct {
 		{"Consumer groups whose outcomes are read for a step without a known group", "diagnostics/flows.maxJudged", plain},
 		{"Other steps that are checked as prerequisites of a step", "diagnostics/flows.maxPrerequisites", plain},
 		{"Steps that a key's page can show as missed", "diagnostics/flows.maxWatched", plain},
+		{"Changes of a prefix in one step", "tracing/trail.MaxPrefixChanges", plain},
+		{"Pairs of sampled values that are compared for such changes", "diagnostics/flows.maxTwins", plain},
+		{"Values that resemble the stopped keys of a list or a replay", "diagnostics/flows.maxOtherForms", plain},
+		{"Other forms of a key that its page searches", "diagnostics/flows.maxFormsSearched", plain},
 		{"Findings about steps", "diagnostics/flows.maxBroken", plain},
 	}},
 	{"Diagnosis", []limit{

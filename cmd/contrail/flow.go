@@ -204,7 +204,7 @@ func (f *flowFlags) printStopped(w io.Writer, s *api.StoppedKeys) {
 	if sel := s.Replay; sel != nil {
 		at := func(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339Nano) }
 		args := []string{"replay", "start", s.Row.Group, "--topic", sel.Topic, "--tag", sel.Tag, "--key-prefix", sel.KeyPrefix,
-			"--id-field", sel.IDField, "--next-id-field", sel.NextIDField}
+			"--id-field", sel.IDField, "--next-id-field", sel.NextIDField, "--prefix-change", sel.PrefixChanges}
 		for _, step := range sel.Next {
 			args = append(args, "--next", step)
 		}

@@ -137,6 +137,7 @@ func (c *replayClient) startCommand() *cobra.Command {
 	f.StringVar(&sel.KeyPrefix, "key-prefix", "", "with --next, expect only the keys that start with this text")
 	f.BoolVar(&sel.ByTrace, "by-trace", false, "with --next, expect the trace ID instead of the keys")
 	f.StringVar(&sel.IDField, "id-field", "", "with --next, expect this business ID instead of the keys, such as orderSn")
+	f.StringVar(&sel.PrefixChanges, "prefix-change", "", "with --next, a key also counts as arrived with this change of its prefix, such as ORD=PAY- or =PAY_")
 	f.StringVar(&sel.NextIDField, "next-id-field", "", "with --next, the business ID in which it must appear (default any, with --id-field)")
 	f.StringVar(&from, "from", "", `start of the time range, such as 2h or "2026-11-24 15:04"`)
 	f.StringVar(&to, "to", "", "end of the time range (default now)")

@@ -96,6 +96,11 @@ reason.unknown:
   en: "{keys:number} unknown, because the trail is incomplete"
   zh: "{keys:number} 个因消息轨迹不完整而无法判断"
 
+prefix-added: {en: "keys gain the prefix {to}", zh: "Key 增加了前缀 {to}"}
+prefix-removed: {en: "keys lose the prefix {from}", zh: "Key 去掉了前缀 {from}"}
+prefix-changes: {en: "the prefix {from} becomes {to}", zh: "前缀 {from} 变为 {to}"}
+prefix-changes-id: {en: "the ID changes its prefix", zh: "ID 的前缀发生了变化"}
+
 # How a step was inferred.
 evidence: {en: "{shared:phrase} {by:phrase}", zh: "{shared:phrase}{by:phrase}"}
 by-keys:

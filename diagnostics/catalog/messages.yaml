@@ -735,6 +735,15 @@ note.matched:
 note.matched-and-key:
   en: "Found by the key, and by the business ID in {fields}."
   zh: "通过 Key 和业务 ID 找到，字段为 {fields}。"
+note.other-form:
+  en: "Inferred: the message in {topic} has {shown:phrase}. The flow between {via} and {topic} shows that it belongs to the same case."
+  zh: "推断：{topic} 中的消息带有{shown:phrase}。虽然前缀不同，但 {via} 与 {topic} 之间的流程表明它属于同一笔业务。"
+phrase.form-key: {en: "the key {value}", zh: " Key {value}"}
+phrase.form-id: {en: "{value} in {field}", zh: "字段 {field} 的值 {value}"}
+phrase.form-unknown: {en: "this ID with another prefix in {field}", zh: "字段 {field}，其值是前缀不同的同一 ID"}
+note.forms-unchecked:
+  en: "Messages that have this value with another prefix may be missing, because the search for them did not finish."
+  zh: "对不同前缀的查找没有完成，可能缺少带有其他前缀的消息。"
 note.may-collide:
   en: "The same short number may identify different orders in different fields. Check that this is the field you mean."
   zh: "同一个较短的数字在不同字段中可能代表不同的订单，请确认所显示的字段正是要查的字段。"

@@ -28,6 +28,9 @@ type Link struct {
 	Predecessors []trail.FlowStep
 	// Fields and NextFields are as in trail.FollowUp. Both are empty unless business IDs are followed.
 	Fields, NextFields []string
+	// Changes is as in trail.FollowUp. KeyForms has the prefixes of the keys that a change relates to business IDs.
+	Changes  trail.PrefixChanges `json:",omitempty"`
+	KeyForms []string            `json:",omitempty"`
 
 	found    family // in which the link was discovered
 	position int    // if not 0, only the key at this position in a message is followed, counted from 1
@@ -46,7 +49,7 @@ func (l *Link) family() family {
 // FollowUp returns where a key must appear so that it has not stopped.
 func (l *Link) FollowUp() trail.FollowUp {
 	return trail.FollowUp{In: append([]trail.FlowStep{l.To}, l.Alternatives...), KeyPrefix: l.KeyPrefix, ByTrace: l.ByTrace,
-		Fields: l.Fields, NextFields: l.NextFields}
+		Fields: l.Fields, NextFields: l.NextFields, Changes: l.Changes}
 }
 
 // discover sets the links.
@@ -93,6 +96,7 @@ func (s *Survey) discover(ctx context.Context) error {
 			}
 			// Timing cannot link sequential keys: two unrelated producers with the same rate send each number a fixed time apart.
 			isChance := !c.isRelated && (c.identity == 0 && search.mayBeChance(c) || c.identity > 0 && s.identityMayBeChance(search.index, c))
+			isChance = isChance || s.changeMayBeChance(search.index, c)
 			if isChance && !s.needsEvidence(c) {
 				s.obstacle[c.from.Topic], s.obstacle[c.to.Topic] = Counters, Counters
 			}
@@ -157,7 +161,9 @@ func (s *Survey) leavesKeysBehind(x *index, c *candidate) bool {
 			partly += order(s.positionOfKey(c, p) > 0)
 			continue
 		}
-		isLeft := func(key string) bool { return s.familyOf(key) == c.family && !slices.Contains(p.later.Keys, key) }
+		isLeft := func(key string) bool {
+			return s.familyOf(key) == c.family && !slices.Contains(p.later.Keys, key) && s.forms.firstKey(key) != p.key
+		}
 		partly += order(len(p.earlier.Keys) <= maxKeysOfCase && slices.ContainsFunc(p.earlier.Keys, isLeft))
 	}
 	return float64(partly) >= mostly*float64(len(c.pairs)) && 3*x.keys[part{c.to, c.family}] < 2*x.keys[part{c.from, c.family}]
@@ -198,6 +204,7 @@ func (s *Survey) linkOf(x *index, c *candidate, all []*candidate) *Link {
 	for p := range x.keys {
 		l.Mixed = l.Mixed || p.step == c.from && c.hides(p.family)
 	}
+	s.setOwnKeyPrefix(l, c)
 	return l
 }
 

@@ -81,7 +81,7 @@ func (w *world) Rates(context.Context, int64, int64, int64, string, string) ([]t
 
 func (w *world) SampleKeys(_ context.Context, from, to int64, oneIn map[string]uint64, visit func(*trail.Message) error) error {
 	for _, m := range w.messages {
-		isSampled := func(key string) bool { return oneIn[m.Topic] > 0 && trail.KeyHash(key)%oneIn[m.Topic] == 0 }
+		isSampled := func(key string) bool { return oneIn[m.Topic] > 0 && trail.SampleHash(key)%oneIn[m.Topic] == 0 }
 		if from <= m.AppendedMicros && m.AppendedMicros < to && slices.ContainsFunc(m.Keys, isSampled) {
 			if err := visit(&m); err != nil {
 				return err

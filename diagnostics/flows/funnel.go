@@ -56,6 +56,8 @@ type Row struct {
 	IDField string `json:"idField"`
 	// the same for this step and its alternatives; in the first row, it is the field that the second row follows
 	NextIDField string `json:"nextIdField"`
+	// how the step changes the prefix of its keys, such as ORD=PAY- or =PAY_, separated by commas; a change that starts with ~ involves a business ID, whose text is unknown; empty if there is none
+	PrefixChanges string `json:"prefixChanges"`
 	// the messages whose business IDs may be missing from the trail
 	Unindexed Unindexed `json:"unindexed"`
 	// whether keys do not identify single cases, like a customer's ID; the counts are then of messages, and no list of keys is available
@@ -220,7 +222,7 @@ func (s *Survey) RowOf(l *Link) Row {
 		Candidates: l.Candidates, ByTrace: l.ByTrace, KeyPrefix: l.KeyPrefix, Reused: l.Reused, Alternatives: l.Alternatives,
 		OneIn: max(m.oneIn, 1), Exact: s.isExact(m), Keys: len(m.passages), Share: -1,
 		MedianMicros: m.median, P99Micros: m.p99, UsualMicros: m.UsualMicros, DelayMicros: m.DelayMicros, link: l, pace: m.Pace,
-		IDField: strings.Join(l.Fields, ","), NextIDField: strings.Join(l.NextFields, ","), Unindexed: m.unindexed}
+		IDField: strings.Join(l.Fields, ","), NextIDField: strings.Join(l.NextFields, ","), PrefixChanges: l.Changes.String(), Unindexed: m.unindexed}
 	counts := map[state]*int{reached: &r.Reached, elsewhere: &r.Elsewhere, scheduled: &r.Scheduled, underway: &r.Underway, unwatched: &r.Unknown,
 		late: &r.Underway, unindexed: &r.Unknown, missing: &r.Missing}
 	for _, p := range m.passages {
@@ -349,6 +351,7 @@ func (s *Survey) LinkBetween(from, to trail.FlowStep) *Link {
 		later, _ := id.in(to.Topic)
 		if len(earlier) > 0 && len(later) > 0 {
 			s.setFields(l, id)
+			s.setChanges(l)
 			return l
 		}
 	}
@@ -364,5 +367,6 @@ func (s *Survey) LinkBetween(from, to trail.FlowStep) *Link {
 	for f := range counts {
 		l.Mixed = l.Mixed || l.family().hides(f)
 	}
+	s.setChanges(l)
 	return l
 }

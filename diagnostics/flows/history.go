@@ -51,7 +51,7 @@ type queue struct {
 // LinkOf returns the link that a follow-up describes.
 func LinkOf(from trail.FlowStep, f trail.FollowUp, group string) *Link {
 	l := &Link{From: from, To: f.In[0], Alternatives: f.In[1:], KeyPrefix: f.KeyPrefix, ByTrace: f.ByTrace, Fields: f.Fields,
-		NextFields: f.NextFields, Group: group}
+		NextFields: f.NextFields, Changes: f.Changes, Group: group}
 	if f.ByID() && len(l.Fields) == 0 {
 		l.Fields = []string{trail.KeyField}
 	}

@@ -87,6 +87,7 @@ type occurrence struct {
 	*profile
 	tag      string
 	atMicros int64
+	key      string // the value, if it is a key
 }
 
 // A census finds the columns that identify the same cases, from a sample of their values.
@@ -96,6 +97,7 @@ type census struct {
 	profiles map[column]*profile
 	byValue  map[int64][]occurrence
 	size     int
+	scanned  map[string]bool // the topics whose keys have only the time of their minute's first message
 }
 
 func (c *census) profile(of column) *profile {
@@ -109,11 +111,11 @@ func (c *census) profile(of column) *profile {
 }
 
 // add records a value if it is sampled and the limits permit, and reports whether it has done so.
-func (c *census) add(m *trail.Message, p *profile, hash int64) bool {
+func (c *census) add(m *trail.Message, p *profile, hash int64, key string) bool {
 	if !isSampled(hash, c.oneIn[m.Topic]) || c.size == maxOccurrences || len(c.byValue[hash]) == 4*maxRepeats {
 		return false
 	}
-	c.byValue[hash] = append(c.byValue[hash], occurrence{p, m.Tag, m.AppendedMicros})
+	c.byValue[hash] = append(c.byValue[hash], occurrence{p, m.Tag, m.AppendedMicros, key})
 	c.size++
 	p.occurrences++
 	return true
@@ -128,7 +130,7 @@ func (c *census) addIDs(m *trail.Message) {
 		own[i] = c.profile(column{topic: m.Topic, field: field})
 	}
 	for i, p := range own {
-		if repeatsASingleField(&m.IDs, i) || !c.add(m, p, m.IDs.Hashes[i]) {
+		if repeatsASingleField(&m.IDs, i) || !c.add(m, p, m.IDs.Hashes[i], "") {
 			continue
 		}
 		p.withKeys += order(len(m.Keys) > 0)
@@ -159,7 +161,7 @@ func repeatsASingleField(ids *trail.IDSet, i int) bool {
 func (c *census) addKeys(m *trail.Message, familyOf func(string) family) {
 	for _, key := range m.Keys {
 		if hash := c.hasher.Hash(key); isSampled(hash, c.oneIn[m.Topic]) {
-			if p := c.profile(column{m.Topic, trail.KeyField, familyOf(key).prefix}); c.add(m, p, hash) {
+			if p := c.profile(column{m.Topic, trail.KeyField, familyOf(key).prefix}); c.add(m, p, hash, key) {
 				p.keys = append(p.keys, key)
 			}
 		}

@@ -53,6 +53,8 @@ func (s *Survey) findIdentities(ctx context.Context, windows []Period) (*census,
 			}
 		}
 	}
+	c.scanned = sparse
+	s.findFormsOfIDs(c)
 	c.countValues()
 	s.identities = c.identities()
 	return c, nil
@@ -77,7 +79,7 @@ func (s *Survey) readIDs(ctx context.Context, windows []Period) error {
 	}
 	for _, p := range c.profiles {
 		// A few producers may use the ID as their key. Those keys are not part of the identity, but they do count as follow-ups.
-		if fields[p.topic] != nil && (p.isShared || slices.Contains(fields[p.topic], p.field) || c.matchesAnID(p)) {
+		if fields[p.topic] != nil && (p.isShared || slices.Contains(fields[p.topic], p.field) || s.matchesAnID(c, p)) {
 			q.Keys = append(q.Keys, p.keys...)
 		}
 	}
@@ -98,9 +100,9 @@ func (s *Survey) readIDs(ctx context.Context, windows []Period) error {
 }
 
 // matchesAnID reports whether any key of a column is a business ID elsewhere.
-func (c *census) matchesAnID(p *profile) bool {
+func (s *Survey) matchesAnID(c *census, p *profile) bool {
 	return slices.ContainsFunc(p.keys, func(key string) bool {
-		return slices.ContainsFunc(c.byValue[c.hasher.Hash(key)], func(o occurrence) bool { return !o.isKey() })
+		return slices.ContainsFunc(c.byValue[s.forms.first(c.hasher.Hash(key))], func(o occurrence) bool { return !o.isKey() })
 	})
 }
 
@@ -205,7 +207,7 @@ func (s *Survey) identityNames(m *seen) (names []name) {
 			continue
 		}
 		for _, v := range s.expected(&trail.FollowUp{Fields: fields, KeyPrefix: prefix}, m.values.message()) {
-			names = append(names, idName(family{identity: i + 1}, v.Hash))
+			names = append(names, idName(family{identity: i + 1}, s.forms.first(v.Hash)))
 		}
 	}
 	return names
@@ -254,13 +256,18 @@ func (s *Survey) setFields(l *Link, id *identity) {
 	}
 	l.NextFields = slices.Compact(slices.Sorted(slices.Values(l.NextFields)))
 	if slices.Contains(l.Fields, trail.KeyField) {
-		l.Mixed = slices.ContainsFunc(s.messages, func(m *seen) bool {
-			return has(l.From, m) && slices.ContainsFunc(m.Keys, func(key string) bool { return family{prefix: l.KeyPrefix}.hides(s.familyOf(key)) })
-		})
+		l.Mixed = s.hasMixedKeys(l)
 	}
 	if len(idFields(l.Fields))+len(idFields(l.NextFields)) == 0 {
 		l.Fields, l.NextFields = nil, nil
 	}
+}
+
+// hasMixedKeys reports whether a link's key prefix also matches another family in its earlier step.
+func (s *Survey) hasMixedKeys(l *Link) bool {
+	return slices.ContainsFunc(s.messages, func(m *seen) bool {
+		return has(l.From, m) && slices.ContainsFunc(m.Keys, func(key string) bool { return family{prefix: l.KeyPrefix}.hides(s.familyOf(key)) })
+	})
 }
 
 // identityMayBeChance reports whether a candidate of an identity needs a related consumer as evidence.
@@ -271,7 +278,7 @@ func (s *Survey) identityMayBeChance(x *index, c *candidate) bool {
 	}
 	if earlier, _ := id.in(c.from.Topic); len(idFields(earlier)) == 0 {
 		if later, _ := id.in(c.to.Topic); len(idFields(later)) == 0 {
-			return c.looksCounted(x.oneIn, c.numbersOfKeys(s.hasher))
+			return c.looksCounted(x.oneIn, s.numbersOfKeys(c))
 		}
 	}
 	doubt := namesDiffer
@@ -290,7 +297,12 @@ func (s *Survey) identityMayBeChance(x *index, c *candidate) bool {
 	case !id.isSmall() && (doubt != namesDiffer || c.strength != noHolder):
 		return false
 	}
-	// The values are unknown. If they come from a counter, they are in the order of the earlier step's messages.
+	return x.followsInOrder(c)
+}
+
+// followsInOrder is mayBeChance for values that may be unknown. If they come from a counter, they are in the order of the earlier
+// step's messages.
+func (x *index) followsInOrder(c *candidate) bool {
 	ranks := map[string]int64{}
 	for _, m := range x.messages[c.from] {
 		for _, n := range x.names[m] {
@@ -303,11 +315,11 @@ func (s *Survey) identityMayBeChance(x *index, c *candidate) bool {
 }
 
 // numbersOfKeys returns the function that finds the number in a key from its name in an identity.
-func (c *candidate) numbersOfKeys(h *trail.IDHasher) func(text string) (int64, bool) {
+func (s *Survey) numbersOfKeys(c *candidate) func(text string) (int64, bool) {
 	keys := map[string]string{}
 	for _, p := range c.pairs {
 		for _, key := range p.earlier.values.keys {
-			keys[idName(c.family, h.Hash(key)).text] = key
+			keys[idName(c.family, s.forms.first(s.hasher.Hash(key))).text] = key
 		}
 	}
 	return func(text string) (int64, bool) { return numberIn(keys[text]) }
@@ -323,15 +335,15 @@ func (c *candidate) isScheduledAtOnce() bool {
 	return float64(prompt) >= mostly*float64(len(c.pairs))
 }
 
-// byIDMark precedes the key prefix of a link by business IDs in JSON. No key has a space, so a release that does not know the fields
-// follows nothing on such a link.
+// byIDMark precedes the key prefix in JSON if a link has business IDs or prefix changes. No key has a space, so a release that does not know
+// those follows nothing on such a link.
 const byIDMark = "by id:"
 
 type plainLink Link
 
 // MarshalJSON implements json.Marshaler.
 func (l Link) MarshalJSON() ([]byte, error) {
-	if l.byID() {
+	if l.byID() || len(l.Changes) > 0 {
 		l.KeyPrefix = byIDMark + l.KeyPrefix
 	}
 	return json.Marshal(plainLink(l))
@@ -340,7 +352,7 @@ func (l Link) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON implements json.Unmarshaler.
 func (l *Link) UnmarshalJSON(b []byte) error {
 	err := json.Unmarshal(b, (*plainLink)(l))
-	if l.byID() {
+	if l.byID() || len(l.Changes) > 0 {
 		l.KeyPrefix = strings.TrimPrefix(l.KeyPrefix, byIDMark)
 	}
 	return err

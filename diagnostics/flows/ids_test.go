@@ -57,7 +57,7 @@ func (w *world) SampleIDs(_ context.Context, q trail.IDSample, visit func(*trail
 	}
 	return w.between(q.FromMicros, q.ToMicros, topics, func(m *trail.Message) error {
 		byKey := slices.ContainsFunc(m.Keys, func(key string) bool { _, ok := slices.BinarySearch(q.Keys, key); return ok })
-		if byKey || slices.ContainsFunc(m.IDs.Hashes, func(h int64) bool { return isSampled(h, q.OneIn[m.Topic]) }) {
+		if byKey || q.All || len(q.FormsOf) > 0 || slices.ContainsFunc(m.IDs.Hashes, func(h int64) bool { return isSampled(h, q.OneIn[m.Topic]) }) {
 			return visit(m)
 		}
 		return nil

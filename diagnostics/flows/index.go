@@ -42,7 +42,10 @@ func (n name) isSampled(oneIn uint64) bool {
 	if n.identity > 0 {
 		return isSampled(n.hash, oneIn)
 	}
-	return n.text != "" && trail.KeyHash(n.text)%oneIn == 0
+	if n.trace {
+		return n.text != "" && trail.KeyHash(n.text)%oneIn == 0
+	}
+	return n.text != "" && trail.SampleHash(n.text)%oneIn == 0
 }
 
 // A part is the keys of one family in one step.
@@ -79,19 +82,24 @@ func prefixOf(key string) string {
 }
 
 type indexKey struct {
-	oneIn      uint64
-	identities bool
+	oneIn     uint64
+	discovery bool
 }
 
-// index returns the index in which links are discovered at a sampling rate.
+// index returns the index in which links are discovered at a sampling rate. In it, the forms of a value have one name.
 func (s *Survey) index(oneIn uint64) *index {
-	if len(s.identities) == 0 {
+	if len(s.identities)+len(s.forms.keys) == 0 {
 		return s.keyIndex(oneIn)
 	}
 	key := indexKey{oneIn, true}
 	if s.indexes[key] == nil {
 		s.indexes[key] = s.newIndex(oneIn, func(m *seen) []name {
 			own := slices.DeleteFunc(s.keyNames(m), func(n name) bool { return !n.trace && s.isInIdentity(m.Topic, n.family) })
+			for i, n := range own {
+				if first, ok := s.forms.keys[n.text]; ok && !n.trace {
+					own[i] = name{family: s.familyOf(first), text: first}
+				}
+			}
 			return append(own, s.identityNames(m)...)
 		})
 	}

@@ -120,6 +120,9 @@ func (s *Survey) linkIndex(l *Link, oneIn uint64) *index {
 	if l.byID() {
 		return s.newIndex(oneIn, s.linkNames(l))
 	}
+	if l.changesPrefix() {
+		return s.newIndex(oneIn, s.changedKeyNames(l, oneIn))
+	}
 	return s.keyIndex(oneIn)
 }
 
@@ -128,7 +131,7 @@ func (s *Survey) undeliveredKeys(l *Link) map[string]bool {
 	keys, steps := map[string]bool{}, l.FollowUp().In
 	for _, m := range s.undelivered {
 		if slices.ContainsFunc(steps, func(step trail.FlowStep) bool { return has(step, m) }) {
-			for _, key := range append(slices.Clip(m.Keys), m.TraceIn) {
+			for _, key := range append(carriedKeys(l.Changes, m.Keys), m.TraceIn) {
 				keys[key] = true
 			}
 			if l.byID() {

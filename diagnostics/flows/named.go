@@ -125,7 +125,11 @@ func countMatches(ctx context.Context, source IDSource, from trail.FlowStep, f *
 	err = read(topics[1:], true, func(m *trail.Message) {
 		for _, hash := range f.Carried(nil, m, h) {
 			if expected[hash] && f.IsNext(m) {
-				matches[cmp.Or(m.IDs.FieldOf(hash), trail.KeyField)]++
+				field := m.IDs.FieldOf(hash)
+				for _, other := range f.Changes.Shifted(nil, hash) {
+					field = cmp.Or(field, m.IDs.FieldOf(other))
+				}
+				matches[cmp.Or(field, trail.KeyField)]++
 			}
 		}
 	})

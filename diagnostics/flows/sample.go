@@ -46,7 +46,8 @@ type Query struct {
 	// Known lists links that must be measurable even if the range no longer shows them.
 	Known []*Link
 
-	readsAll bool // MaxScanned does not apply
+	readsAll bool                   // MaxScanned does not apply
+	unproven map[changeBetween]bool // the changes of prefix that a first attempt has found to be coincidences
 }
 
 // A Period is a time range.
@@ -85,6 +86,8 @@ type Survey struct {
 	identities  []*identity
 	distinctIDs map[string]*profile // by topic, the field that has the most different values
 	shapes      shapes              // of the topics that are followed by business IDs
+
+	forms forms
 }
 
 // seen is a sampled message.
@@ -115,6 +118,14 @@ func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
 	s.chooseSteps()
 	if err := s.discover(ctx); err != nil {
 		return nil, err
+	}
+	// If unrelated values were taken for forms of each other, that may have distorted other links.
+	if unproven := s.unusedChanges(); len(unproven) > 0 && q.unproven == nil {
+		q.unproven = unproven
+		return Read(ctx, source, q)
+	}
+	for _, l := range s.Links {
+		s.setChanges(l)
 	}
 	return s, s.readRedeliveries(ctx, slices.Concat(s.Links, q.Known))
 }
@@ -297,7 +308,7 @@ func (s *Survey) tryToRead(ctx context.Context, windows []Period) error {
 		err := s.source.SampleKeys(ctx, w.FromMicros, w.ToMicros, s.oneIn, func(m *trail.Message) error {
 			if len(m.Keys) > maxKeysOfCase { // a batch
 				oneIn := s.oneIn[m.Destination()]
-				m.Keys = slices.Clone(slices.DeleteFunc(m.Keys, func(key string) bool { return trail.KeyHash(key)%max(oneIn, 1) != 0 }))
+				m.Keys = slices.Clone(slices.DeleteFunc(m.Keys, func(key string) bool { return trail.SampleHash(key)%max(oneIn, 1) != 0 }))
 			}
 			keys += len(m.Keys)
 			if keys > maxSampledKeys || len(s.messages)+len(s.undelivered) == 3*maxSampled {
@@ -323,7 +334,12 @@ func (s *Survey) tryToRead(ctx context.Context, windows []Period) error {
 	}
 	s.sortMessages()
 	s.familyOf = s.families()
-	return s.readIDs(ctx, windows)
+	s.forms = forms{}
+	if err := s.readIDs(ctx, windows); err != nil {
+		return err
+	}
+	s.findFormsOfKeys()
+	return nil
 }
 
 func (s *Survey) sortMessages() {

@@ -150,6 +150,9 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 	if u.UntilMicros > r.Unindexed.UntilMicros {
 		r.Unindexed.Later, r.Unindexed.UntilMicros = max(u.Later, r.Unindexed.Later), u.UntilMicros
 	}
+	if err == nil {
+		err = s.doubtChangedForms(ctx, l, stops)
+	}
 	if err == nil && !r.Steady {
 		err = s.markBlocked(ctx, l, stops)
 	}

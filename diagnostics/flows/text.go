@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // Section holds the text of flows.
@@ -60,6 +61,21 @@ func (r *Row) Localize(l catalog.Locale) {
 	}
 	if r.Reused {
 		add("reused")
+	}
+	changes, _ := trail.ParsePrefixChanges(r.PrefixChanges)
+	for _, c := range changes {
+		switch {
+		case c.Shift != 0:
+		case c.From == "":
+			add("prefix-added", "to", c.To)
+		case c.To == "":
+			add("prefix-removed", "from", c.From)
+		default:
+			add("prefix-changes", "from", c.From, "to", c.To)
+		}
+	}
+	if changes.HasShifts() {
+		add("prefix-changes-id")
 	}
 	r.Text = strings.Join(notes, Section.Text(l, "separator", nil))
 

@@ -47,6 +47,8 @@ type Stop struct {
 	Cause *Cause `json:"cause,omitempty"`
 	// Field is the field in which the message has the value as a business ID. It is absent if the value is one of its keys.
 	Field string `json:"field,omitempty"`
+	// OtherForm reports that the message has the value with another prefix, and is inferred to belong to the same case.
+	OtherForm bool `json:"otherForm,omitempty"`
 
 	first    trail.Message
 	holdings []holding

@@ -86,6 +86,9 @@ const byFlowMark = "by-flow:"
 // byFlowIDsMark does the same for a flow that is followed by business IDs, in which release e2119eae would follow the keys.
 const byFlowIDsMark = "by-flow-ids:"
 
+// byChangesMark does the same for a flow that changes a prefix, in which that release would replay the keys that have arrived.
+const byChangesMark = "by-changes:"
+
 // storedJob is a Job without its methods.
 type storedJob Job
 
@@ -93,6 +96,9 @@ type storedJob Job
 func (j Job) MarshalJSON() ([]byte, error) {
 	if sel := &j.Request.Selection; sel.Error != "" || sel.State == trail.StateSwallowed {
 		sel.ID = byReportsMark + sel.ID
+	}
+	if sel := &j.Request.Selection; sel.PrefixChanges != "" {
+		sel.ID = byChangesMark + sel.ID
 	}
 	if sel := &j.Request.Selection; sel.FollowsIDs() {
 		sel.ID = byFlowIDsMark + sel.ID
@@ -111,6 +117,9 @@ func (j *Job) UnmarshalJSON(b []byte) error {
 	}
 	if sel := &j.Request.Selection; sel.FollowsIDs() {
 		sel.ID = strings.TrimPrefix(sel.ID, byFlowIDsMark)
+	}
+	if sel := &j.Request.Selection; sel.PrefixChanges != "" {
+		sel.ID = strings.TrimPrefix(sel.ID, byChangesMark)
 	}
 	j.Request.Selection.ID = strings.TrimPrefix(j.Request.Selection.ID, byReportsMark)
 	return err

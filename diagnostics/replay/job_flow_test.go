@@ -31,3 +31,16 @@ func TestAnEarlierReleaseSelectsNothingOfAFlowByID(t *testing.T) {
 		}
 	}
 }
+
+// Release e2119eae would ignore the change, and replay the keys that have arrived with the other prefix.
+func TestAnEarlierReleaseSelectsNothingOfAFlowThatChangesAPrefix(t *testing.T) {
+	var j Job
+	j.Request.Selection = Selection{By: SelectUnfollowed, Next: []string{"bookings"}, PrefixChanges: "=PAY_"}
+	stored, _ := json.Marshal(j)
+	for text, want := range map[string]string{string(stored): "", strings.Replace(string(stored), `"prefixChanges"`, `"dropped"`, 1): byChangesMark} {
+		var read Job
+		if err := json.Unmarshal([]byte(text), &read); err != nil || read.Request.Selection.ID != want {
+			t.Errorf("%s is read as %+v: %v", text, read.Request.Selection, err)
+		}
+	}
+}

@@ -170,7 +170,7 @@ func normalize(r *Request, now time.Time) error {
 	case len(r.Reason) > maxReasonBytes:
 		return invalid("the reason has %d bytes, and the limit is %d", len(r.Reason), maxReasonBytes)
 	}
-	return checkRate(r.Rate)
+	return cmp.Or(sel.checkPrefixChanges(), checkRate(r.Rate))
 }
 
 // NextTopics returns the topics of s.Next.

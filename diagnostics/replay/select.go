@@ -140,6 +140,10 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 		}
 	}
 	out.Messages = newestCopies(out.Messages)
+	if q.Unfollowed != nil {
+		err := s.dropChangedKeys(ctx, sel, *q.Unfollowed, &out)
+		return out, err
+	}
 	return out, nil
 }
 

@@ -19,6 +19,7 @@ func (s *Selection) FollowsIDs() bool { return s.IDField+s.NextIDField != "" }
 // followUp returns where the keys of a selection of unfollowed messages must appear.
 func (s *Selection) followUp() trail.FollowUp {
 	f := trail.FollowUp{KeyPrefix: s.KeyPrefix, ByTrace: s.ByTrace, Fields: trail.ParseFields(s.IDField), NextFields: trail.ParseFields(s.NextIDField)}
+	f.Changes, _ = trail.ParsePrefixChanges(s.PrefixChanges) // the plan has checked them
 	for _, step := range s.Next {
 		f.In = append(f.In, trail.ParseFlowStep(step))
 	}
@@ -38,11 +39,13 @@ func (s *Sources) unfollowedByID(ctx context.Context, sel *Selection, f trail.Fo
 	if q.FollowUp, _, err = flows.WithIndexedNames(ctx, s.Trail, q.Step, q.FollowUp, withLead); err != nil {
 		return nil, false, selectionError(sel, err)
 	}
+	var absent absences
 	storedMicros := map[string]int64{}
 	err = s.Trail.Unfollowed(ctx, q, func(m *trail.Message) error {
 		if first, known := storedMicros[m.ID]; !known || m.AppendedMicros < first {
 			storedMicros[m.ID] = m.AppendedMicros
 		}
+		absent.add(m, f.KeyPrefix)
 		if len(storedMicros) > MaxMessages {
 			return errTooMany
 		}
@@ -62,7 +65,12 @@ func (s *Sources) unfollowedByID(ctx context.Context, sel *Selection, f trail.Fo
 		err = invalid("some messages of %s have business IDs that are not indexed, or lack the usual field, so IDs that seem to have stopped may have arrived: "+
 			"check them with contrail message grep, and replay their messages by ID", some(sel.Next))
 	}
-	return slices.Sorted(maps.Keys(storedMicros)), u.Earlier+u.Later == 0, err
+	if err != nil {
+		return nil, false, err
+	}
+	inDoubt, err := absent.inDoubt(ctx, s.Trail, sel, q.FollowUp)
+	maps.DeleteFunc(storedMicros, func(id string, _ int64) bool { return inDoubt[id] })
+	return slices.Sorted(maps.Keys(storedMicros)), u.Earlier+u.Later == 0 && len(inDoubt) == 0, err
 }
 
 // selectionError explains the errors of a query that the user can correct.

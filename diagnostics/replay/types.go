@@ -37,6 +37,8 @@ type Selection struct {
 	IDField string `json:"idField,omitempty"`
 	// With unfollowed, the business ID in which it must appear in the next step. With idField, the default is any field.
 	NextIDField string `json:"nextIdField,omitempty"`
+	// With unfollowed, the other prefixes with which a key counts as arrived, as in a funnel's row: ORD=PAY- turns ORD123 into PAY-123.
+	PrefixChanges string `json:"prefixChanges,omitempty"`
 
 	ID  string `json:"id,omitempty"`  // only the message with this ID or offset message ID
 	Key string `json:"key,omitempty"` // only messages with this key or, if none has it, with this business ID

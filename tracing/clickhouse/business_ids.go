@@ -173,7 +173,7 @@ func (s *Reader) searchedHash(q *trail.Query) int64 {
 		return 0
 	}
 	if h := s.IDHasher(); h != nil {
-		return h.Hash(q.Key)
+		return h.Hash(q.Key) ^ q.Shift
 	}
 	return 0
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
@@ -15,6 +16,12 @@ import (
 
 // maxRepeatsOfKey limits the stored messages of one topic and key in a sample, so that a constant key cannot fill it.
 const maxRepeatsOfKey = 100
+
+// longNumberAt is the SQL for the position of the first three digits in a key k, or 0, and sampleHash is that for trail.SampleHash.
+const (
+	longNumberAt = "position(translate(k, '123456789', '000000000'), '000')"
+	sampleHash   = "cityHash64(substring(k, greatest(" + longNumberAt + ", 1)))"
+)
 
 // incomingTrace is the trace ID that a message has brought, or "".
 var incomingTrace = col.TraceIn.Map("if(empty($1), '', lower(hex($1)))", hexUnlessZero)
@@ -45,8 +52,11 @@ func (s *Reader) SampleKeys(ctx context.Context, from, to int64, oneIn map[strin
 	topics := topicsByRate(oneIn)
 	var sampled []expr.Bool
 	for _, n := range slices.Sorted(maps.Keys(topics)) {
-		isSampled := func(key string) bool { return trail.KeyHash(key)%n == 0 }
-		byKey := col.Keys.Any(fmt.Sprintf("arrayExists(k -> cityHash64(k) %% %d = 0, $1)", n), isSampled)
+		isSampled := func(trace string) bool { return trail.KeyHash(trace)%n == 0 }
+		byKey := hasKeys
+		if n > 1 {
+			byKey = col.Keys.Any(fmt.Sprintf("arrayExists(k -> %s %% %d = 0, $1)", sampleHash, n), func(key string) bool { return trail.SampleHash(key)%n == 0 })
+		}
 		byTrace := expr.And(col.TraceIn.Test("notEmpty($1)", func(raw string) bool { return hexUnlessZero(raw) != "" }),
 			incomingTrace.Test(fmt.Sprintf("cityHash64($1) %% %d = 0", n), isSampled))
 		sampled = append(sampled, expr.And(sentTo(topics[n]...), expr.Or(byKey, byTrace)))
@@ -78,14 +88,28 @@ func (s *Reader) Redeliveries(ctx context.Context, from, to int64, topics []stri
 }
 
 // expectedKeys returns the SQL for the list of a message's keys that a follow-up applies to.
-func expectedKeys(f *trail.FollowUp) string {
+func expectedKeys(f *trail.FollowUp) string { return followedAmong(f, string(col.Keys)) }
+
+// carriedKeys is like expectedKeys for a later step's message. The list has each form that a key can have had.
+func carriedKeys(f *trail.FollowUp) string {
+	lists := []string{string(col.Keys)}
+	for _, c := range f.Changes {
+		if c.Shift == 0 {
+			lists = append(lists, fmt.Sprintf("arrayMap(k -> concat(%s, substring(k, %d)), arrayFilter(k -> startsWith(k, %s), keys))",
+				expr.Quote(c.From), len(c.To)+1, expr.Quote(c.To)))
+		}
+	}
+	return followedAmong(f, "arrayConcat("+strings.Join(lists, ", ")+")")
+}
+
+func followedAmong(f *trail.FollowUp, keys string) string {
 	switch {
 	case f.ByTrace:
 		return "arrayFilter(k -> k != '', [" + incomingTrace.SQL + "])"
 	case f.KeyPrefix != "":
-		return "arrayFilter(k -> startsWith(k, " + expr.Quote(f.KeyPrefix) + "), keys)"
+		return "arrayFilter(k -> startsWith(k, " + expr.Quote(f.KeyPrefix) + "), " + keys + ")"
 	}
-	return string(col.Keys)
+	return keys
 }
 
 // inSteps matches the messages of any of the steps.
@@ -110,8 +134,8 @@ func followUpRows(f *trail.FollowUp, from int64) scan {
 // follow-up. A follow-up counts once it has been sent, even if it has not been delivered.
 func followUpTest(f *trail.FollowUp, from int64, test string) (keys, isFollowed string) {
 	keys = fmt.Sprintf("arrayFilter(k -> %s, %s)", test, expectedKeys(f))
-	followUps := followUpRows(f, from)
-	return keys, fmt.Sprintf("cityHash64(k) GLOBAL IN (SELECT cityHash64(arrayJoin(%s)) FROM %s WHERE %s)", keys, messagesTable, followUps.condition().SQL)
+	carried, followUps := fmt.Sprintf("arrayFilter(k -> %s, %s)", test, carriedKeys(f)), followUpRows(f, from)
+	return keys, fmt.Sprintf("cityHash64(k) GLOBAL IN (SELECT cityHash64(arrayJoin(%s)) FROM %s WHERE %s)", carried, messagesTable, followUps.condition().SQL)
 }
 
 // withoutFollowUp returns the SQL condition for the messages of a selection of which no key has a follow-up. Replaying a message with

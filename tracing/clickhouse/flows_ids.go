@@ -62,6 +62,13 @@ func (s *Reader) SampleIDs(ctx context.Context, q trail.IDSample, visit func(*tr
 	if q.Brief {
 		fields = briefFields
 	}
+	if q.All || len(q.FormsOf) > 0 {
+		selected := messageRows.between(q.FromMicros, q.ToMicros, sentTo(slices.Sorted(maps.Keys(q.OneIn))...))
+		if !q.All && len(q.FormsOf) <= keysPerQuery {
+			selected = selected.and(s.mayHaveForms(&q))
+		}
+		return s.streamWithIDs(ctx, selected, fields, visit)
+	}
 	topics := topicsByRate(q.OneIn)
 	var sampled []expr.Bool
 	for _, n := range slices.Sorted(maps.Keys(topics)) {
@@ -84,6 +91,31 @@ func (s *Reader) SampleIDs(ctx context.Context, q trail.IDSample, visit func(*tr
 		}
 	}
 	return nil
+}
+
+// mayHaveForms returns the condition for q.FormsOf. The sample hash of a key without a long number covers its prefix too, so all such
+// keys match if one of the values has none.
+func (s *Reader) mayHaveForms(q *trail.IDSample) expr.Bool {
+	ofKeys, ofIDs, anyShort := map[int64]bool{}, map[int64]bool{}, false
+	for _, value := range q.FormsOf {
+		ofKeys[int64(trail.SampleHash(value))] = true
+		anyShort = anyShort || !trail.HasLongNumber(value)
+		if h := s.IDHasher(); h != nil && q.FormsAsIDs {
+			ofIDs[h.Hash(value)&trail.StemMask] = true
+		}
+	}
+	test := "reinterpretAsInt64(" + sampleHash + ") IN " + expr.NumberList(slices.Sorted(maps.Keys(ofKeys)))
+	if anyShort {
+		test += " OR " + longNumberAt + " = 0"
+	}
+	asKey := col.Keys.Any("arrayExists(k -> "+test+", $1)", func(key string) bool {
+		return ofKeys[int64(trail.SampleHash(key))] || anyShort && !trail.HasLongNumber(key)
+	})
+	if len(ofIDs) == 0 {
+		return asKey
+	}
+	asID := fmt.Sprintf("arrayExists(h -> bitAnd(h, %d) IN %s, $1)", trail.StemMask, expr.NumberList(slices.Sorted(maps.Keys(ofIDs))))
+	return expr.Or(asKey, col.IDHashes.Any(asID, func(h int64) bool { return ofIDs[h&trail.StemMask] }))
 }
 
 // ScanKeys implements trail.Flows.

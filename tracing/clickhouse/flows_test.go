@@ -129,11 +129,12 @@ func TestTheSampleOfKeysIsTheSameInEveryTopic(t *testing.T) {
 		})
 		for i := range 60 {
 			for _, topic := range []string{"orders", "bookings"} {
-				names, oneIn := []string{fmt.Sprint("it's-", i), fmt.Sprintf("%032x", i+1)}, uint64(16)
+				names, oneIn := []string{fmt.Sprint("it's-", i)}, uint64(16)
 				if topic == "orders" {
 					names, oneIn = append(names, "customer-1"), 4
 				}
-				want := slices.Contains(c.topics, topic) && slices.ContainsFunc(names, func(key string) bool { return trail.KeyHash(key)%oneIn == 0 })
+				want := slices.Contains(c.topics, topic) && (trail.KeyHash(fmt.Sprintf("%032x", i+1))%oneIn == 0 ||
+					slices.ContainsFunc(names, func(key string) bool { return trail.SampleHash(key)%oneIn == 0 }))
 				if id := fmt.Sprint(strings.ToUpper(topic[:1]), i); err != nil || got[id] != want {
 					t.Fatalf("%s: %s is sampled: %v, want %v (%v)", name, id, got[id], want, err)
 				}

@@ -49,8 +49,8 @@ func (s *Reader) CountByField(ctx context.Context, q trail.Query) ([]trail.Field
 	return counts.values, err
 }
 
-// maxIDsAtOnce limits the hashes in one query, each of which has up to 15 digits.
-const maxIDsAtOnce = 200_000
+// maxIDsAtOnce limits the hashes in one query, each of which has up to 19 digits.
+const maxIDsAtOnce = 150_000
 
 // WithIDs implements trail.IDLookups.
 func (s *Reader) WithIDs(ctx context.Context, q trail.LedgerQuery, values []string, visit func(value, field string, m *trail.Message) error) error {

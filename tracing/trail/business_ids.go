@@ -41,10 +41,26 @@ func NewIDHasher(key []byte) (*IDHasher, error) {
 	return h, nil
 }
 
-// Hash returns the hash of a value. It has 48 bits, so one in 28,000 lookups among ten billion IDs has a false match. It is never 0.
+// The low bits of a hash depend only on the value's stem, and the others on its prefix too.
+const (
+	stemBits   = 32
+	prefixBits = 31
+	StemMask   = 1<<stemBits - 1
+)
+
+// Hash returns the hash of a value, which is positive. Its stem yields 48 bits, so one in 28,000 lookups among ten billion IDs has a
+// false match. The hash of a prefix is XORed into the bits above StemMask. All forms of a value are therefore sampled together, and a
+// constant change of the prefix is a constant difference between hashes.
 func (h *IDHasher) Hash(value string) int64 {
-	return int64(max(siphash.Hash(h.k0, h.k1, unsafe.Slice(unsafe.StringData(value), len(value)))>>16, 1))
+	stem := StemOf(value)
+	hash := siphash.Hash(h.k0, h.k1, bytesOf(stem)) >> 16
+	if prefix := value[:len(value)-len(stem)]; prefix != "" {
+		hash ^= siphash.Hash(^h.k0, h.k1, bytesOf(prefix)) >> (64 - prefixBits) << stemBits
+	}
+	return int64(max(hash, 1))
 }
+
+func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
 
 // Fingerprint returns four hex digits that distinguish the key from others.
 func (h *IDHasher) Fingerprint() string { return h.fingerprint }

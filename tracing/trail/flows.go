@@ -33,6 +33,8 @@ type FollowUp struct {
 	Fields, NextFields []string
 	// UntilMicros, if it is not 0, ignores the follow-ups that were stored since then. A result then stays the same while keys arrive.
 	UntilMicros int64
+	// Changes lists the other forms in which a value counts as followed up. Its own form always counts.
+	Changes PrefixChanges
 }
 
 // FollowUpLead is how long before a range a follow-up is still found. A message that is sent twice can come after its follow-up.
@@ -41,8 +43,7 @@ const FollowUpLead = time.Hour
 // ErrNeverFollowed means that no message at all has had a follow-up, so that it is probably the wrong one.
 var ErrNeverFollowed = errors.New("no key has reached the next step")
 
-// KeyHash decides which keys and trace IDs a sample has: those whose hash is a multiple of some power of two. A sparse sample is thus
-// part of every denser one.
+// KeyHash is the store's hash of a text. It decides which trace IDs a sample has, as SampleHash does for keys.
 func KeyHash(key string) uint64 { return city.CH64([]byte(key)) }
 
 // An UnfollowedQuery selects the messages of a step that have a key without a follow-up.

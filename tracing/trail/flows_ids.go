@@ -60,19 +60,23 @@ func (f *FollowUp) Expected(m *Message, h *IDHasher) (values []Value) {
 	return values
 }
 
-// Carried appends the hashes of the values that a later step's message follows up. Its keys count unless the field shows that
-// they are something else. If it has neither keys nor the field, any of its IDs counts, because its producer may use another name.
+// Carried appends the hashes of the values that a later step's message follows up, in each form that they can have had. Its keys count
+// unless the field shows that they are something else. If it has neither keys nor the field, any of its IDs counts, because its producer
+// may use another name.
 func (f *FollowUp) Carried(hashes []int64, m *Message, h *IDHasher) []int64 {
 	hasNamed := slices.ContainsFunc(m.IDs.Fields, func(field string) bool { return hasField(f.NextFields, field) })
 	anyField := len(f.NextFields) == 0 || !hasNamed && len(m.Keys) == 0
 	for i, field := range m.IDs.Fields {
 		if anyField || hasField(f.NextFields, field) {
-			hashes = append(hashes, m.IDs.Hashes[i])
+			hashes = f.Changes.Shifted(hashes, m.IDs.Hashes[i])
 		}
 	}
 	if !hasSingleValue(&m.IDs, f.NextFields) || hasField(f.NextFields, KeyField) {
 		for _, key := range m.Keys {
-			hashes = append(hashes, h.Hash(key))
+			hashes = f.Changes.Shifted(hashes, h.Hash(key))
+			for _, earlier := range f.Changes.Earlier(key) {
+				hashes = append(hashes, h.Hash(earlier))
+			}
 		}
 	}
 	return hashes
@@ -126,6 +130,12 @@ type IDSample struct {
 	// Keys also selects the messages of those topics that have one of these keys. The store cannot compute keyed hashes, so the
 	// caller chooses them. A message may be visited more than once.
 	Keys []string
+	// All and FormsOf replace the sample, so that OneIn only names the topics. All selects every message. FormsOf selects at least the
+	// messages with a key that has the stem of one of these values and, if FormsAsIDs is set, those with such a business ID. Set that
+	// only for a value that a user searches, because the store then receives a part of its keyed hash.
+	All        bool
+	FormsOf    []string
+	FormsAsIDs bool
 	// Brief limits the result to the topic, tag, time, keys and IDs of each message.
 	Brief bool
 }

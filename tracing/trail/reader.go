@@ -27,7 +27,9 @@ type Query struct {
 	Topic, ID, Key, Tag, ProducerGroup, Client, Group string
 	// Field says where Key is searched: only among the message keys if it is empty, only in that field of the business IDs
 	// if it names one, and everywhere if it is AnyField.
-	Field                string
+	Field string
+	// Shift, if not 0, searches the business IDs for another form of Key, as in a PrefixChange. Field must not be empty.
+	Shift                int64
 	Trace                string // a trace ID in any form; see TraceIDsOf
 	State                string
 	Error                string // the ID of an error that a handler has reported

@@ -14,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/diagnostics/replay"
 	"github.com/contrailmq/contrail/diagnostics/reported"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -75,6 +76,8 @@ type Options struct {
 	MissingTopic func(name string) (f *findings.Finding, complete bool)
 	// Findings returns the latest result of live diagnosis, or nil if there is none yet. It is optional.
 	Findings func() *findings.Report
+	// Flows returns the latest result of the flow watcher, or nil. It is optional. Its links cover all topics, whoever the user is.
+	Flows func() *flows.Watcher
 	// TestReceiver sends a test notification to a receiver on behalf of a user. It is nil if alerting is disabled.
 	TestReceiver func(ctx context.Context, name, by string) error
 	// ReplayRule tries a rule that does not use the trail on the last day. It is nil if alerting is disabled.

@@ -15,7 +15,7 @@ import (
 
 func TestSourcesAreReviewed(t *testing.T) {
 	reviewed := strings.Fields(`Broker Flow Cluster Operator ReadTrail TrailKeepFor Alarms Post Reports People Provider Mapping Access Registry Audit
-		Controls Ranges Static Metrics Findings TestReceiver ReplayRule DeliverReplay Migration Omitted StoredBetween HeavyQueryLimit LocalMetrics
+		Controls Ranges Static Metrics Findings Flows TestReceiver ReplayRule DeliverReplay Migration Omitted StoredBetween HeavyQueryLimit LocalMetrics
 		Heap BasePath HTTPSOnly Hosts TraceURL NoChanges Log Version Served Reported Manual Unreached External Unready MissingTopic
 		ApplicationSource Backlog`)
 	for field := range reflect.TypeFor[Options]().Fields() {

@@ -142,7 +142,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 		return
 	}
 	if kind == "" || kind == kindKey {
-		j := messages.JourneyOf(x.c, ctx, trail.Query{Key: x.What, Field: x.field, FromMicros: x.from, ToMicros: x.to})
+		j := messages.JourneyOf(x.c, ctx, trail.Query{Key: x.What, Field: x.field, FromMicros: x.from, ToMicros: x.to}, true)
 		isOwnID := slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.ID == x.What })
 		// An ID that was not recorded may have been shipped while the search for the key waited.
 		mayBeID := kind == "" && (keyFirst && isOwnID || len(j.Stops) == 0 && (keyFirst || byID.Answer == trail.NotRecorded))
@@ -150,7 +150,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 			return
 		}
 		// Some applications copy the trace ID into a body, but only the trace has all messages.
-		hasKey := slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Field == "" })
+		hasKey := slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Field == "" && !s.OtherForm })
 		if kind == "" && !hasKey && x.application() {
 			return
 		}
@@ -186,7 +186,7 @@ const generatedIDLength = 32
 var traceForm = regexp.MustCompile(`(?i)^(([0-9a-f]{16}){1,2}|00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2})$`)
 
 func (x *explanation) followTrace(ctx context.Context) api.KeyJourney {
-	return messages.JourneyOf(x.c, ctx, trail.Query{Trace: x.What, FromMicros: x.from, ToMicros: x.to})
+	return messages.JourneyOf(x.c, ctx, trail.Query{Trace: x.What, FromMicros: x.from, ToMicros: x.to}, false)
 }
 
 // addMigration warns that the result may be incomplete while a migration is running.

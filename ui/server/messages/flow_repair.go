@@ -57,7 +57,7 @@ func advise(c *call.Call, found *Stopped, isGroupNamed bool, list *api.StoppedKe
 // replayOf returns the selection of the messages of a period that were consumed without a follow-up.
 func replayOf(r *flows.Row, p flows.Period) *replay.Selection {
 	sel := &replay.Selection{By: replay.SelectUnfollowed, Topic: r.From.Topic, Tag: r.From.Tag, KeyPrefix: r.KeyPrefix, ByTrace: r.ByTrace,
-		IDField: r.IDField, NextIDField: r.NextIDField,
+		IDField: r.IDField, NextIDField: r.NextIDField, PrefixChanges: r.PrefixChanges,
 		FromMicros: p.FromMicros, ToMicros: p.ToMicros}
 	for _, step := range append([]trail.FlowStep{r.Step}, r.Alternatives...) {
 		sel.Next = append(sel.Next, step.String())

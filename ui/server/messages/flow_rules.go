@@ -19,7 +19,7 @@ var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 func ruleOf(c *call.Call, r *flows.Row) (rule *policy.Rule, existing string) {
 	// The usual time is too tight for an alert: a restart of the consumer must not miss it.
 	within := max(5*time.Minute, (2 * time.Duration(r.UsualMicros) * time.Microsecond).Round(time.Minute))
-	if !r.IsReliable() || r.ByTrace || len(r.Alternatives) > 0 || r.HasMixedKeys() || within > time.Hour {
+	if !r.IsReliable() || r.ByTrace || len(r.Alternatives) > 0 || r.HasMixedKeys() || r.PrefixChanges != "" || within > time.Hour {
 		return nil, ""
 	}
 	name := fmt.Sprintf("flow-%.16s-%.16s-%04x", r.From.Topic, r.Step.Topic, uint16(trail.KeyHash(r.From.String()+" "+r.Step.String())))

@@ -58,6 +58,7 @@ type journeyQuery struct {
 type keyQuery struct {
 	Key string `path:"key" max:"@key" doc:"Message key or business ID."`
 	call.ByField
+	Forms call.Flag `query:"forms" late:"true" doc:"Set to 1 to include the messages that have the value with another prefix, if a flow connects them. They are inferred."`
 	journeyQuery
 }
 
@@ -71,15 +72,15 @@ func KeyJourney(c *call.Call, in *keyQuery) (*api.KeyJourney, error) {
 	if _, err := c.SearchesIDs(in.Key, in.Field); err != nil {
 		return nil, err
 	}
-	return in.follow(c, trail.Query{Key: in.Key, Field: in.Field})
+	return in.follow(c, trail.Query{Key: in.Key, Field: in.Field}, bool(in.Forms))
 }
 
 // TraceJourney follows a trace across all topics.
 func TraceJourney(c *call.Call, in *traceQuery) (*api.KeyJourney, error) {
-	return in.follow(c, trail.Query{Trace: in.Trace})
+	return in.follow(c, trail.Query{Trace: in.Trace}, false)
 }
 
-func (in *journeyQuery) follow(c *call.Call, q trail.Query) (_ *api.KeyJourney, err error) {
+func (in *journeyQuery) follow(c *call.Call, q trail.Query, withForms bool) (_ *api.KeyJourney, err error) {
 	q.FromMicros, q.ToMicros, err = in.Bounds(c)
 	if err != nil {
 		return nil, err
@@ -88,7 +89,7 @@ func (in *journeyQuery) follow(c *call.Call, q trail.Query) (_ *api.KeyJourney, 
 	if err != nil {
 		return nil, err
 	}
-	j := JourneyOf(c, ctx, q)
+	j := JourneyOf(c, ctx, q, withForms)
 	c.QualifyAbsence(j.Answer, &j.Reason)
 	if !in.Lifecycles {
 		j.Lifecycles = nil
@@ -97,9 +98,9 @@ func (in *journeyQuery) follow(c *call.Call, q trail.Query) (_ *api.KeyJourney, 
 }
 
 // JourneyOf follows the key or the trace of q through its time range. A key is also searched as a business ID, and q.Field is
-// the field as the user has named it.
-func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney {
-	j := polledJourneyOf(c, ctx, q)
+// the field as the user has named it. withForms adds the messages in which a flow has changed the key's prefix.
+func JourneyOf(c *call.Call, ctx context.Context, q trail.Query, withForms bool) api.KeyJourney {
+	j := polledJourneyOf(c, ctx, q, withForms)
 	if withIDs, _ := c.SearchesIDs(q.Key, q.Field); withIDs && dependsOnIDs(&j) {
 		others := slices.DeleteFunc(slices.Clone(c.Broker.InspectTopics()), func(t inspect.Topic) bool {
 			return slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Topic == t.Name })
@@ -115,7 +116,7 @@ func dependsOnIDs(j *api.KeyJourney) bool {
 }
 
 // polledJourneyOf is JourneyOf without the topics that index only named fields. Listing those is too costly for a request that polls.
-func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney {
+func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query, withForms bool) api.KeyJourney {
 	ctx = trail.ForLookup(ctx)
 	from, to, byKey := q.FromMicros, q.ToMicros, q.Key != ""
 	out := api.KeyJourney{Key: cmp.Or(q.Key, q.Trace), FromMicros: from, ToMicros: to, Now: time.Now().UnixMilli()}
@@ -155,13 +156,19 @@ func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJo
 		}
 	}
 	rejected = slices.DeleteFunc(rejected, func(h trail.Event) bool { return !call.CanRead(ctx, h.Topic) })
-	c.Store.AddBodySums(ctx, m.Messages)
-	j := journey.Of(m.Messages, rejected)
+	var others otherForms
+	if withForms && !shared {
+		others = s.searchOtherForms(ctx, q, m.Messages)
+	}
+	all := slices.Concat(m.Messages, others.copies)
+	c.Store.AddBodySums(ctx, all)
+	j := journey.Of(all, rejected)
+	j.MarkOtherForms(others.labels, !others.isIncomplete)
 	if len(rejected) > 0 && out.Answer == trail.Nothing {
 		out.Answer = trail.Found
 	}
 	var copies []trail.Message
-	if byKey && current && hasAllCopies(c, ctx, &m, from) && (len(out.Fields) == 0 || copiesShareIDs(c, ctx, m.Messages, known, q.ToMicros)) {
+	if byKey && current && len(others.copies) == 0 && hasAllCopies(c, ctx, &m, from) && (len(out.Fields) == 0 || copiesShareIDs(c, ctx, m.Messages, known, q.ToMicros)) {
 		copies = m.Messages
 	}
 	out.Lifecycles, out.FieldNotes = addVerdicts(c, ctx, j.Stops, copies), journey.DescribeFields(call.Clip(q.Key), out.Fields)

@@ -141,7 +141,7 @@ func (in *waitQuery) lookUp(c *call.Call, x *journey.Expectation) (j api.KeyJour
 	}
 	var ambiguous error
 	err = c.Round(func(ctx context.Context) {
-		j = polledJourneyOf(c, ctx, q)
+		j = polledJourneyOf(c, ctx, q, false)
 		if in.Field == "" && c.IndexesIDs() && j.Answer != trail.Failed && !slices.ContainsFunc(j.Stops, x.Concerns) {
 			ambiguous = lookUpIDs(c, ctx, q, x, &j)
 		}
@@ -153,7 +153,7 @@ func (in *waitQuery) lookUp(c *call.Call, x *journey.Expectation) (j api.KeyJour
 // lookUpIDs replaces j, in which the group has no message with the key, if it has one with that business ID.
 func lookUpIDs(c *call.Call, ctx context.Context, q trail.Query, x *journey.Expectation, j *api.KeyJourney) error {
 	q.Field = ""
-	byID := polledJourneyOf(c, trail.WithoutWaiting(ctx), q)
+	byID := polledJourneyOf(c, trail.WithoutWaiting(ctx), q, false)
 	concerns := func(s journey.Stop) bool { return s.Field != "" && x.Concerns(s) }
 	// The message with the key may not have been sent yet, so the number of a user or a product must not end the wait.
 	mayCollide := func(s journey.Stop) bool {

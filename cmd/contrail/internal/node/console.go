@@ -60,7 +60,7 @@ func (n *node) startConsole() error {
 		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.omittedGroups,
 		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing, Provider: sso.New(&n.conf.Console.OIDC),
 		Mapping:  n.conf.Console.OIDC.Mapping(),
-		Findings: n.consoleFindings, Registry: &n.objects, TestReceiver: n.receiverTester(),
+		Findings: n.consoleFindings, Flows: n.watchedFlows, Registry: &n.objects, TestReceiver: n.receiverTester(),
 		TrailKeepFor:      time.Duration(n.conf.Trail.KeepFor),
 		Unreached:         n.unreachedHosts,
 		MissingTopic:      n.explainMissingTopic,

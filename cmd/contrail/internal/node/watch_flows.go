@@ -86,6 +86,8 @@ func (n *node) publishFlows(w flows.Watcher) {
 	n.metaBroker().reads.flows.Store(&w)
 }
 
+func (n *node) watchedFlows() *flows.Watcher { return n.metaBroker().reads.flows.Load() }
+
 // leadersFlows returns the watcher of the meta group's leader, if that is another node.
 func (n *node) leadersFlows(ctx context.Context) (flows.Watcher, bool) {
 	meta := n.metaBroker()

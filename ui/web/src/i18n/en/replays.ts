@@ -105,6 +105,7 @@ export const replays = {
   followedBy: 'Followed by',
   keyPrefix: 'Key prefix',
   idField: 'ID field',
+  prefixChanges: 'Change of the prefix',
   nextIdField: 'ID field in the next step',
   stored: 'Stored',
   listed: 'Messages',

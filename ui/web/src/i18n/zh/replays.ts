@@ -91,6 +91,7 @@ export const replays: typeof en = {
   followedBy: '跟踪依据',
   keyPrefix: 'Key 前缀',
   idField: 'ID 字段',
+  prefixChanges: '前缀变化',
   nextIdField: '下一步的 ID 字段',
   stored: '存储时间',
   listed: '消息数',

@@ -41,7 +41,8 @@ function JourneyPage({ kind, name }: { kind: Kind; name: string }): ReactNode {
   const { range } = useRange()
   const { to } = resolve(range, useNow(15_000))
   const [{ field }] = useUrl()
-  const params = { field: kind === 'key' ? field : undefined, to: Math.ceil(to / 60_000) * 60_000_000, lifecycles: 1 }
+  const ofKey = kind === 'key' ? { field, forms: 1 } : {}
+  const params = { ...ofKey, to: Math.ceil(to / 60_000) * 60_000_000, lifecycles: 1 }
   const query = useQuery({
     queryKey: [kind, name, params],
     placeholderData: keepPreviousData,

@@ -18,6 +18,7 @@ export function StepFacts({ selection: s }: { selection: ReplaySelection }): Rea
       <Fact name={w.keyPrefix} value={s.keyPrefix} mono />
       <Fact name={w.idField} value={s.idField} mono />
       <Fact name={w.nextIdField} value={s.nextIdField} mono />
+      <Fact name={w.prefixChanges} value={s.prefixChanges} mono />
       <Fact name={w.followedBy} value={s.byTrace ? t.lifecycle.traceId : ''} />
     </>
   )
