@@ -12,7 +12,9 @@ import (
 const (
 	// maxCauseWait is how long after an alert has fired its notification may wait for the cause. An OpenTelemetry SDK exports
 	// every 5 s, and the node remembers for another 5 s that it has found no error.
-	maxCauseWait      = 15 * time.Second
+	maxCauseWait = 15 * time.Second
+	// An alert that has been pending for longer than that waits only for the trail's query, because its text ages while it waits.
+	heldCauseWait     = 3 * time.Second
 	causePollInterval = time.Second
 )
 
@@ -38,6 +40,9 @@ func (w *awaiting) Send(ctx context.Context, alerts []engine.Alarm) error {
 	for i := range alerts {
 		a := &alerts[i]
 		deadline := time.UnixMilli(a.Fired).Add(maxCauseWait)
+		if a.Hold > maxCauseWait.Milliseconds() {
+			deadline = time.UnixMilli(a.Fired).Add(heldCauseWait)
+		}
 		for time.Now().Before(deadline) && time.Now().Before(limit) && w.lacksCause(a) {
 			select {
 			case <-time.After(causePollInterval):

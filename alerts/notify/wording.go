@@ -85,7 +85,8 @@ func (w *wording) episode(l catalog.Locale, a *engine.Alarm, now *live) {
 		w.title = cmp.Or(engine.TitleOf(l, f.Values), w.title)
 		return
 	}
-	w.harm = sentences(l, w.harm, templates.Text(l, "ended-at", catalog.Values("endedAt", a.Ended*1000)))
+	ended := templates.Text(l, "ended-at", catalog.Values("endedAt", a.Ended*1000))
+	w.harm, w.summary = sentences(l, w.harm, ended), sentences(l, w.summary, ended)
 	w.next = cmp.Or(templates.Text(l, "left."+lossyProblem(a), subjectValues(a)), a.FirstStep(l))
 }
 

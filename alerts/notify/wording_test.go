@@ -237,3 +237,26 @@ func TestResolutionWithoutARecovery(t *testing.T) {
 	_, text := (&Webhook{}).notice(&a, nil)
 	wantInOrder(t, text, "It acknowledged nothing in the last 30 s, with 344 messages unfinished.", "Harm:", "contrail group check billing")
 }
+
+func TestAnEndedProblemGetsNoAdviceForAnOngoingOne(t *testing.T) {
+	burst := offline(engine.Firing)
+	burst.Rule, burst.LastEvent = "many-dead-letters", burst.Fired-60_000
+	for _, a := range []engine.Alarm{burst, offline(engine.Firing), raisedBy(collapsed(findings.RetryStorm, "restart-consumer"))} {
+		for _, l := range []catalog.Locale{english, chinese} {
+			o, ended := Options{Locale: l}, a
+			ended.Ended = a.Fired - 60_000
+			ongoing := o.wording(&a, nil)
+			n, text := (&Webhook{o}).notice(&ended, nil)
+			p := (&Alertmanager{o}).postable(&ended, nil)
+			texts := []string{text, n.Title + n.Summary + n.FirstStep, p.Annotations["summary"] + p.Annotations["description"]}
+			for _, kind := range chatKinds {
+				texts = append(texts, sendToBot(t, kind, o, ended))
+			}
+			for _, text := range texts {
+				if strings.Contains(text, ongoing.next) || !strings.Contains(text, l.Time(ended.Ended*1000)) || n.Title == ongoing.title {
+					t.Errorf("%s: %s\n%s", a.Rule, n.Title, text)
+				}
+			}
+		}
+	}
+}

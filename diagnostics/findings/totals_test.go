@@ -150,3 +150,18 @@ func TestDeadLettersHaveOneTotal(t *testing.T) {
 		}
 	}
 }
+
+func TestAFindingSaysWhenItsEventsStopped(t *testing.T) {
+	w := healthy(t)
+	w.fails = func(offset int64) bool { return offset%2 == 0 }
+	w.run(minute)
+	if f := w.active(RetryStorm); f == nil || f.Values[LastAt] != "" {
+		t.Fatalf("during the failures: %+v", f)
+	}
+	stopped := w.now
+	w.fails = nil
+	w.run(quietAfter)
+	if f := w.active(RetryStorm); f == nil || f.number(LastAt) != stopped {
+		t.Errorf("after the failures, which stopped at %d: %+v", stopped, f)
+	}
+}

@@ -216,7 +216,7 @@ export function Cause({ finding: { cause, evidence, values } }: { finding: Findi
   const reported = evidence.find((s) => s.code.startsWith('reported-'))
   const among = values.reportedAmong ?? values.reportedOf
   const errors = values.reportedErrors === '1' ? undefined : values.reportedErrors
-  const errorLabel = values.reportedCount === among ? w.error : w.commonestError(values.reportedCount, among, errors)
+  const isOnlyError = values.reportedCount === among
   return (
     <>
       {cause.code && (
@@ -227,8 +227,11 @@ export function Cause({ finding: { cause, evidence, values } }: { finding: Findi
       {reported && (
         <div className="error-text" data-test="reported" title={reported.text}>
           <span className="dim">
-            {values.reportedError ? errorLabel : w.slowestCall}
+            {values.reportedError ? (isOnlyError ? w.error : w.commonestError) : w.slowestCall}
           </span>{' '}
+          {values.reportedError && !isOnlyError && (
+            <span className="dim">{w.errorShare(values.reportedCount, among, errors)} </span>
+          )}
           {values.reportedError ?? values.reportedCall}
         </div>
       )}

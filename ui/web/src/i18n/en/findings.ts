@@ -14,8 +14,9 @@ export const findings = {
   confirmed: 'Confirmed cause:',
   suspected: 'Suspected cause:',
   error: 'Error:',
-  commonestError: (n: string, of: string, errors?: string) =>
- `Most common ${errors ? `of ${errors} errors` : 'error'} (${n} of ${of}):`,
+  commonestError: 'Most common error:',
+  errorShare: (n: string, of: string, errors?: string) =>
+    `(${n} of ${of}${errors ? `; ${errors} different errors` : ''})`,
   slowestCall: 'Slowest call:',
   details: 'Details',
   evidence: (n: number) => `Evidence (${n})`,

@@ -126,7 +126,9 @@ function ReplayDialog({ group: given, selection = {}, fixed, close }: Props & { 
   }
   const deliverable = plan ? plan.counts.replayed + plan.selected - handled(plan.counts) : 0
   const by = selection.by ?? 'acknowledged'
-  const filters = Object.entries({ ...selection, error: form.error }).filter(([k, v]) => v && !['by', 'effect', 'lateMicros'].includes(k))
+  const filters = Object.entries({ ...selection, error: form.error }).filter(
+    ([k, v]) => v && !['by', 'effect', 'lateMicros'].includes(k),
+  )
   const checkbox = (test: string, label: ReactNode, checked: boolean, set: (on: boolean) => void): ReactNode => (
     <label className="checks" key={test}>
       <input type="checkbox" data-test={test} checked={checked} onChange={(e) => set(e.target.checked)} />
