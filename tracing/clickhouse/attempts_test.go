@@ -161,7 +161,8 @@ func TestErrorRates(t *testing.T) {
 	if want := (trail.RecentError{Topic: "orders", Group: "billing", ID: "e1", Messages: 3}); err != nil || len(recent) != 1 || recent[0] != want {
 		t.Errorf("got %+v, %v", recent, err)
 	}
-	rates, err := s.ErrorRate(ctx, trail.ErrorRateQuery{Topic: "orders", Group: "billing", Error: &trail.HandlerError{ID: "e1", Type: "Boom"}, FromMicros: at})
+	rates, err := s.ErrorRate(ctx, trail.ErrorRateQuery{Topic: "orders", Group: "billing", Error: &trail.HandlerError{ID: "e1", Type: "Boom"}, FromMicros: at,
+		FineFromMicros: at + 1e6})
 	want := trail.ErrorRate{FromMicros: at - at%60e6, LastMicros: at + 20_000, Messages: 3, WithError: 3, WithAlike: 1}
 	if err != nil || len(rates) != 1 || rates[0] != want {
 		t.Errorf("got %+v, %v, want %+v", rates, err, want)
