@@ -248,8 +248,8 @@ networks: library ## official clients behind NAT, port mappings and HAProxy, thr
 restarts: library ## official clients through rolling restarts: direct, behind HAProxy, and the chart under Kubernetes; needs root; FLAGS=-rounds=1 is shorter
 	$(GOTEST) -timeout 90m -count=1 -v -tags exhaustive ./test/networks -run '^Test(Rolling|Chart)' $(FLAGS)
 
-flows: library ## the flows of ten applications, checked against their ledgers; takes 6 minutes
-	$(GOTEST) -count=1 -v -tags exhaustive ./test/flows
+flows: library ## the flows of ten applications, and the repair of a shop across a restart, checked against their ledgers; takes 10 minutes
+	$(GOTEST) -timeout 30m -count=1 -v -tags exhaustive ./test/flows $(FLAGS)
 
 handlers: library ## the errors that applications report over OTLP, through a kill and a collector, and a flood of spans; needs root; FLAGS go to go test
 	$(GOTEST) -count=1 -v -tags exhaustive ./test/handlers $(FLAGS)
