@@ -723,6 +723,33 @@ note.bodies-unknown:
 note.overtaken:
   en: "Out of order for {group}: the key moved from queue {fromQueue} to queue {toQueue} of {topic}, and message {later} was {action:phrase} before the earlier message {earlier}. Order is kept only within one queue."
   zh: "{group} 出现乱序：该 Key 从 {topic} 的队列 {fromQueue} 换到了队列 {toQueue}，消息 {later} 先于更早的消息 {earlier} 被{action:phrase}。只有同一队列内的消息才保证顺序。"
+unreached.missed:
+  en: "This key has not reached {next}, which nearly always follows {from} (inferred from other keys).{sender:phrase}"
+  zh: "该 Key 未到达 {next}，而 {from} 之后几乎总有这一步（根据其他 Key 推断）。{sender:phrase}"
+unreached.group:
+  en: " {groups} appears to perform that step, and has acknowledged the message."
+  zh: "这一步应由 {groups} 执行，它已确认该消息。"
+unreached.candidates:
+  en: " The groups that may perform that step have acknowledged the message: {groups}."
+  zh: "可能执行这一步的消费组均已确认该消息：{groups}。"
+unreached.next:
+  en: "See whether other keys stopped too, and what they share: contrail flow {from} --next {next}{range}"
+  zh: "查看是否还有其他 Key 中断，以及它们的共同点：contrail flow {from} --next {next}{range}"
+unreached.unconsumed:
+  en: "{next} usually follows {from} (inferred from other keys), but the message has not been consumed by {groups}."
+  zh: "{from} 之后通常是 {next}（根据其他 Key 推断），但 {groups} 尚未成功消费该消息。"
+unreached.underway:
+  en: "This key may still be on its way from {from} to {next}. At present, that step can take {usual:duration} (inferred from other keys)."
+  zh: "该 Key 可能仍在从 {from} 到 {next} 的途中。目前这一步最长可能需要 {usual:duration}（根据其他 Key 推断）。"
+unreached.unknown:
+  en: "{next} usually follows {from} (inferred from other keys). This key was not found there, but the evidence is incomplete."
+  zh: "{from} 之后通常是 {next}（根据其他 Key 推断）。在那里未找到该 Key，但证据不完整。"
+unreached.blocked:
+  en: "This key is not in {next}. It was not found in {awaited} either, which usually comes first (inferred from other keys)."
+  zh: "{next} 中没有该 Key。通常先于它的 {awaited} 中也未找到（根据其他 Key 推断）。"
+unreached.optional:
+  en: "This key was not found in {next}. Usually {share:percent} of the keys in {from} go there (inferred from other keys)."
+  zh: "{next} 中未找到该 Key。{from} 中通常有 {share:percent} 的 Key 会到达这一步（根据其他 Key 推断）。"
 note.not-read:
   en: "No group reads {topic}."
   zh: "没有消费组订阅 {topic}。"

@@ -24,7 +24,8 @@ type Link struct {
 	Producer             string // the producer group of the latest message on the link
 	// Alternatives lists the steps to which keys go instead of To.
 	Alternatives []trail.FlowStep
-	// Predecessors lists the other steps that nearly every key passes before it reaches To. To may wait for them.
+	// Predecessors lists the other steps that nearly every key passes before it reaches To, except those that lead to From.
+	// To may wait for them.
 	Predecessors []trail.FlowStep
 	// Fields and NextFields are as in trail.FollowUp. Both are empty unless business IDs are followed.
 	Fields, NextFields []string
@@ -118,6 +119,9 @@ func (s *Survey) discover(ctx context.Context) error {
 	// A service may also consume an earlier step of the same chain, which is no second input.
 	s.Links = append(s.Links, slices.DeleteFunc(joined, func(l *Link) bool { return s.leadsTo(l.From, l.To, map[trail.FlowStep]bool{}) })...)
 	slices.SortFunc(s.Links, func(a, b *Link) int { return cmp.Or(compareSteps(a.From, b.From), compareSteps(a.To, b.To)) })
+	for _, l := range s.Links { // a key that is in the earlier step no longer needs the steps that lead there
+		l.Predecessors = slices.DeleteFunc(l.Predecessors, func(step trail.FlowStep) bool { return s.leadsTo(step, l.From, map[trail.FlowStep]bool{}) })
+	}
 	s.findAlternatives()
 	for _, l := range s.Links {
 		if l.found.identity > 0 {

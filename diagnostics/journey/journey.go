@@ -51,6 +51,7 @@ type Stop struct {
 	OtherForm bool `json:"otherForm,omitempty"`
 
 	first    trail.Message
+	visible  *trail.Message // the first copy in the topic itself; nil while it is a scheduled or half message
 	holdings []holding
 }
 
@@ -103,6 +104,9 @@ func Of(found []trail.Message, rejected []trail.Event) Journey {
 				QueueID: m.QueueID, Tag: m.Tag, Producer: m.ProducerClient, Copies: len(s.Copies()), Field: m.MatchedField, first: m}
 			if m.Hidden() {
 				stop.QueueID = m.RealQueueID
+			}
+			if i := slices.IndexFunc(s.Copies(), func(c trail.Message) bool { return c.Topic == stop.Topic }); i >= 0 {
+				stop.visible = &s.Copies()[i]
 			}
 			j.Stops = append(j.Stops, stop)
 		}

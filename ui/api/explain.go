@@ -22,6 +22,8 @@ type KeyJourney struct {
 	Summary    journey.Note   `json:"summary"`          // the number of messages, as far as it is known
 	Stops      []journey.Stop `json:"stops"`            // the sent and rejected messages, oldest first
 	Notes      []journey.Note `json:"notes"`            // notable patterns, such as duplicate sends
+	// The steps of flows that usually follow these messages and do not have the key, the most important first. They are inferred.
+	Unreached []journey.UnreachedStep `json:"unreached,omitempty"`
 	// Problems of these messages' topics and of the consumer groups that read them.
 	Findings Findings `json:"findings"`
 	// The verdict that most needs attention; absent if all groups have finished the messages.

@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -110,6 +111,8 @@ type MessageLife struct {
 	BusinessID *trail.BusinessID `json:"businessId,omitempty"`
 	// The verdict that most needs attention; absent if no group has the message due and unfinished.
 	Urgent *verdict.Verdict `json:"urgent,omitempty"`
+	// The steps of flows that usually follow the message and do not have its key; only when a single message is requested. They are inferred.
+	Unreached []journey.UnreachedStep `json:"unreached,omitempty"`
 	// Link to the message's trace in an external tracing tool.
 	TraceURL string `json:"traceUrl,omitempty"`
 }

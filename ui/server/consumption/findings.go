@@ -104,11 +104,7 @@ func AddEnded(c *call.Call, out *api.Findings, from, to int64, match func(*findi
 func FindingsReport(c *call.Call) *findings.Report {
 	if c.Findings != nil {
 		if r := c.Findings(); r != nil {
-			return r.WithoutFlowsOf(func(topic string, fields []string) bool {
-				mask := call.MaskOf(c.Ctx)
-				hidesField := slices.ContainsFunc(fields, func(field string) bool { return field != trail.KeyField && mask.HidesID(topic, field, false) })
-				return !call.CanRead(c.Ctx, topic) || mask.HidesKeys(topic) || hidesField
-			})
+			return r.WithoutFlowsOf(func(topic string, fields []string) bool { return call.HidesStep(c.Ctx, topic, fields) })
 		}
 	}
 	return findings.NewAnalyzer().Report()

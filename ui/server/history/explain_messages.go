@@ -99,6 +99,7 @@ func (x *explanation) message(l *api.MessageLife) {
 	x.Title = x.text("message", "id", m.ID, "topic", m.UserTopic(), "at", m.AppendedMicros,
 		"tag", m.Tag, "withTag", optional("tag", m.Tag), "keys", keys, "withKeys", withKeys, "field", field,
 		"sender", m.ProducerClient, "withSender", optional("sender", m.ProducerClient))
+	x.unreached(l.Unreached)
 	if c := l.Clock; c.Sure && c.BehindMicros > 0 {
 		x.add(x.text("clock", "behind", c.BehindMicros), "")
 	}
@@ -216,6 +217,7 @@ func (x *explanation) trace(ctx context.Context, j *api.KeyJourney) {
 // journey adds the messages of a key or a trace, and the problems of their topics and groups.
 func (x *explanation) journey(ctx context.Context, j *api.KeyJourney) {
 	x.subject.Journey = j
+	x.unreached(j.Unreached)
 	if v := j.Urgent; v != nil && len(j.Stops) > 1 {
 		sentence, _ := x.verdictText(v)
 		x.add(sentence, "/groups/"+call.Escape(v.Group))
@@ -241,6 +243,18 @@ func (x *explanation) journey(ctx context.Context, j *api.KeyJourney) {
 		x.add(x.groupText("omitted", "count", n), "/")
 	}
 	x.addMigration()
+}
+
+// unreached adds the steps of flows that do not have a key.
+func (x *explanation) unreached(steps []journey.UnreachedStep) {
+	for _, u := range steps {
+		u.Localize(x.locale)
+		var next []string
+		if u.Next != "" {
+			next = append(next, x.text("next", "text", u.Next))
+		}
+		x.add(u.Text, u.Page, next...)
+	}
 }
 
 func (x *explanation) stop(s *journey.Stop) {

@@ -107,6 +107,7 @@ func JourneyOf(c *call.Call, ctx context.Context, q trail.Query, withForms bool)
 		})
 		j.Unindexed = call.WithOnlyNamed(ctx, j.Unindexed, others, j.FromMicros, j.ToMicros)
 	}
+	j.Unreached = unreachedSteps(c, ctx, &j, q.Trace != "")
 	return j
 }
 

@@ -43,6 +43,7 @@ func Lifecycle(c *call.Call, ctx context.Context, id string) api.MessageLife {
 	if len(life.Life.Messages) > 0 {
 		m := cmp.Or(life.Stored, &life.Life.Messages[0])
 		life.BusinessID = c.NewLabeler(call.PageLabelTime).Label(ctx, m.SentTo(), m)
+		life.Unreached = unreachedAfter(c, ctx, &life)
 	}
 	return life
 }

@@ -20,7 +20,7 @@ func (p *Printer) message(l *api.MessageLife) {
 	if len(sends) == 0 {
 		sends = []verdict.Send{{Number: 1}}
 	}
-	j := api.KeyJourney{Urgent: l.Urgent, Lifecycles: []api.MessageLife{*l}}
+	j := api.KeyJourney{Urgent: l.Urgent, Unreached: l.Unreached, Lifecycles: []api.MessageLife{*l}}
 	for _, s := range sends {
 		first := m
 		for i := range l.Life.Messages {
@@ -74,9 +74,21 @@ func (p *Printer) waterfall(j *api.KeyJourney) {
 		}
 	}
 	t := tree{Printer: p, journey: j, errors: map[string]string{}}
+	var others []string
+	for _, u := range j.Unreached {
+		u.Localize(p.Locale)
+		if u.State == journey.Missed {
+			p.answer(signWarning, u.Text, nil, u.Next)
+		} else {
+			others = append(others, u.Text)
+		}
+	}
 	t.printAnswer()
 	p.table(t.rows())
 	p.blank()
+	for _, text := range others {
+		p.line(text)
+	}
 }
 
 // printAnswer prints the headline, chosen as in the console.
@@ -151,6 +163,9 @@ func (t *tree) printAnswer() {
 		sign = signUnknown
 	} else if len(consumed) > 0 && len(held) == 0 {
 		sign = signFine
+	}
+	if sign == signFine && slices.ContainsFunc(t.journey.Unreached, func(u journey.UnreachedStep) bool { return u.State == journey.Missed }) {
+		return // the missed step is the answer
 	}
 	sentence := t.join("semicolon", list("consumed-by", consumed), list("filtered-by", filtered), heldText, t.counted("unchecked", unchecked), partial)
 	t.answer(sign, cmp.Or(sentence, t.text("stored-only")), nil, next)

@@ -92,6 +92,7 @@ function Journey({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): Re
             {!isShared(j) && (
               <AnswerLine
                 answer={story.answer}
+                unreached={j.unreached}
                 nobody={explainsAbsence ? noVerdictsText(explainsAbsence, t) : t.lifecycle.noVerdicts}
               />
             )}

@@ -95,7 +95,7 @@ function MessageDetail({ id, lifecycle }: { id: string; lifecycle: MessageLifecy
     <div className="split">
       <div className="grow wf-page">
         <Header lifecycle={lifecycle} model={model} actions={<MessageActions id={id} lifecycle={lifecycle} />} />
-        <AnswerLine answer={story.answer} nobody={noVerdictsText(lifecycle, t)} />
+        <AnswerLine answer={story.answer} unreached={lifecycle.unreached} nobody={noVerdictsText(lifecycle, t)} />
         <Tabs
           tabs={tabIds.map((x) => ({ id: x, label: t.lifecycle.tabs[x] }))}
           value={tab}

@@ -1,15 +1,44 @@
 // The sentence above a waterfall, with its next step.
 import type { ReactNode } from 'react'
-import type { Verdict } from '../../api/types'
+import type { UnreachedStep, Verdict } from '../../api/types'
 import { useT, type Dictionary } from '../../i18n'
 import { count } from '../../lib/format'
 import type { Answer, Found } from '../../lib/waterfall/answer'
+import { PageLink } from '../../components/findings'
 import { GroupName, TopicName } from '../../components/inline'
 import { toneOf, type Tone } from '../message/labels'
 import { Reports } from '../message/verdicts'
 
+type Props = { answer: Answer; nobody: string; unreached?: UnreachedStep[] }
+
+/** A step that the key has missed comes first, and replaces a headline that only says who has consumed it. */
+export function AnswerLine({ answer, nobody, unreached = [] }: Props): ReactNode {
+  const missed = unreached.filter((u) => u.state === 'missed')
+  const others = unreached.filter((u) => u.state !== 'missed')
+  const isAllConsumed = answer.kind === 'finished' && answer.held.length === 0 && !answer.partial
+  return (
+    <>
+      {missed.map((u) => (
+        <Sentence key={u.page} tone="warn" sign="!" below={<PageLink page={u.page} className="act" />}>
+          {u.text}
+        </Sentence>
+      ))}
+      {!(missed.length > 0 && isAllConsumed) && <Outcome answer={answer} nobody={nobody} />}
+      {others.length > 0 && (
+        <ul className="wf-notes dim" data-test="unreached">
+          {others.map((u) => (
+            <li key={u.page}>
+              ○ {u.text} <PageLink page={u.page} />
+            </li>
+          ))}
+        </ul>
+      )}
+    </>
+  )
+}
+
 /** `nobody` is the text for messages on which no consumer group has a verdict. */
-export function AnswerLine({ answer, nobody }: { answer: Answer; nobody: string }): ReactNode {
+function Outcome({ answer, nobody }: Props): ReactNode {
   const t = useT()
   const w = t.waterfall
   if (answer.kind === 'verdict') return <UrgentVerdict verdict={answer.verdict} />
