@@ -273,6 +273,7 @@ var limits = []struct {
 		{"Pairs of sampled values that are compared for such changes", "diagnostics/flows.maxTwins", plain},
 		{"Values that resemble the stopped keys of a list or a replay", "diagnostics/flows.maxOtherForms", plain},
 		{"Other forms of a key that its page searches", "diagnostics/flows.maxFormsSearched", plain},
+		{"Unreached steps that are checked for one key", "diagnostics/journey.MaxUnreached", plain},
 		{"Findings about steps", "diagnostics/flows.maxBroken", plain},
 	}},
 	{"Diagnosis", []limit{

@@ -16,16 +16,16 @@ import (
 
 // Values of UnreachedStep.State.
 const (
-	Missed     = "missed"
-	Unconsumed = "unconsumed"
-	Underway   = "underway"
-	Unverified = "unknown"
-	Blocked    = "blocked"
-	Optional   = "optional"
+	StepMissed     = "missed"
+	StepUnconsumed = "unconsumed"
+	StepUnderway   = "underway"
+	StepUnknown    = "unknown"
+	StepBlocked    = "blocked"
+	StepOptional   = "optional"
 )
 
 // stateOrder starts with the states that most need attention.
-var stateOrder = []string{Missed, Unconsumed, Underway, Unverified, Blocked, Optional}
+var stateOrder = []string{StepMissed, StepUnconsumed, StepUnderway, StepUnknown, StepBlocked, StepOptional}
 
 const (
 	// MaxUnreached limits the steps that are checked for one key, because each takes several queries.
@@ -55,7 +55,7 @@ type UnreachedStep struct {
 // Localize implements catalog.Localizer.
 func (u *UnreachedStep) Localize(l catalog.Locale) {
 	u.Text = verdict.Section.Text(l, "unreached."+u.State, u.Values)
-	if u.State == Missed {
+	if u.State == StepMissed {
 		u.Next = verdict.Section.Text(l, "unreached.next", u.Values)
 	}
 }
@@ -93,8 +93,8 @@ func Unreached(stops []Stop, f *Flows) (all []UnreachedStep) {
 		}
 	}
 	// A step that waits for another unreached one is only a consequence.
-	if slices.ContainsFunc(all, func(u UnreachedStep) bool { return u.State != Blocked && u.State != Optional }) {
-		all = slices.DeleteFunc(all, func(u UnreachedStep) bool { return u.State == Blocked })
+	if slices.ContainsFunc(all, func(u UnreachedStep) bool { return u.State != StepBlocked && u.State != StepOptional }) {
+		all = slices.DeleteFunc(all, func(u UnreachedStep) bool { return u.State == StepBlocked })
 	}
 	slices.SortStableFunc(all, func(a, b UnreachedStep) int {
 		return slices.Index(stateOrder, a.State) - slices.Index(stateOrder, b.State)
@@ -146,17 +146,17 @@ func (f *Flows) describe(l *flows.WatchedLink, stop *Stop, stops []Stop, arrival
 		"share", max(l.Share, 0), "usual", max(l.UsualMicros, l.DelayMicros))}
 	switch {
 	case lacking >= 0:
-		u.State, u.Values["awaited"] = Blocked, link.Predecessors[lacking].String()
+		u.State, u.Values["awaited"] = StepBlocked, link.Predecessors[lacking].String()
 	case l.Share >= 0 && !l.IsReliableWithAlternatives(f.Links):
-		u.State = Optional
+		u.State = StepOptional
 	case len(unfinished) > 0:
-		u.State, u.Values["groups"] = Unconsumed, strings.Join(unfinished, ", ")
+		u.State, u.Values["groups"] = StepUnconsumed, strings.Join(unfinished, ", ")
 	case f.isUnderway(l, stop, consumed):
-		u.State = Underway
+		u.State = StepUnderway
 	case isUncertain || l.Share < 0 || needsConsumer && len(consumed) == 0:
-		u.State = Unverified
+		u.State = StepUnknown
 	default:
-		u.State, u.Values["groups"] = Missed, strings.Join(consumed, ", ")
+		u.State, u.Values["groups"] = StepMissed, strings.Join(consumed, ", ")
 		if link.Group != "" {
 			u.Values["sender"] = "unreached.group"
 		} else if needsConsumer {

@@ -66,7 +66,7 @@ func TestUnreached(t *testing.T) {
 		var got []string
 		for _, u := range Unreached(j.Stops, &s.Flows) {
 			got = append(got, fmt.Sprint(u.Step, ":", u.State))
-			if !strings.Contains(u.Text, u.Step.Topic) || (u.Next != "") != (u.State == Missed) {
+			if !strings.Contains(u.Text, u.Step.Topic) || (u.Next != "") != (u.State == StepMissed) {
 				t.Errorf("%s: got %+v", name, u)
 			}
 		}

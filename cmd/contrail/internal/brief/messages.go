@@ -77,7 +77,7 @@ func (p *Printer) waterfall(j *api.KeyJourney) {
 	var others []string
 	for _, u := range j.Unreached {
 		u.Localize(p.Locale)
-		if u.State == journey.Missed {
+		if u.State == journey.StepMissed {
 			p.answer(signWarning, u.Text, nil, u.Next)
 		} else {
 			others = append(others, u.Text)
@@ -164,7 +164,7 @@ func (t *tree) printAnswer() {
 	} else if len(consumed) > 0 && len(held) == 0 {
 		sign = signFine
 	}
-	if sign == signFine && slices.ContainsFunc(t.journey.Unreached, func(u journey.UnreachedStep) bool { return u.State == journey.Missed }) {
+	if sign == signFine && slices.ContainsFunc(t.journey.Unreached, func(u journey.UnreachedStep) bool { return u.State == journey.StepMissed }) {
 		return // the missed step is the answer
 	}
 	sentence := t.join("semicolon", list("consumed-by", consumed), list("filtered-by", filtered), heldText, t.counted("unchecked", unchecked), partial)
