@@ -16,40 +16,45 @@ type Arrival int
 // Values of Arrival.
 const (
 	Arrived     Arrival = iota // it has, it took an alternative, or the link does not apply to it
-	Absent                     // it has not
-	MayBeUnseen                // it was not found, but the trail has a gap or unindexed messages
+	NotArrived                 // it has not
+	MayBeUnseen                // it was not found, but the trail has a gap, unindexed messages or the key with another prefix
 )
 
 // ArrivalOf checks one message of a link's earlier step. value is the key or business ID that matters if the message has several.
 func ArrivalOf(ctx context.Context, source Source, l *Link, m *trail.Message, value string, nowMicros int64) (Arrival, error) {
 	// Read the coverage first. Rows that are shipped after the search must not count as evidence for it.
 	coverage := source.Coverage(ctx, m.AppendedMicros, nowMicros)
-	if lacks, err := lacksFollowUp(ctx, source, l, m, value); err != nil || !lacks {
+	absent, err := absentValues(ctx, source, l, m, value)
+	if err != nil || len(absent) == 0 {
 		return Arrived, err
 	}
 	// The link describes the present, and an old message may be from before the step was deployed.
 	existed, f := false, l.FollowUp()
 	from, to := m.AppendedMicros-trail.FollowUpLead.Microseconds(), m.AppendedMicros+WatchedTime.Microseconds()
-	err := source.StepShapes(ctx, from, to, []string{l.To.Topic}, func(shape *trail.StepShape) { existed = existed || l.To.Has(&shape.Message) })
+	err = source.StepShapes(ctx, from, to, []string{l.To.Topic}, func(shape *trail.StepShape) { existed = existed || l.To.Has(&shape.Message) })
 	if err != nil || !existed {
 		return Arrived, err
+	}
+	inDoubt, err := MayHaveChangedForm(ctx, source, l.From, f, absent)
+	if err != nil || slices.Contains(inDoubt, true) {
+		return MayBeUnseen, err
 	}
 	u, err := CountUnindexed(ctx, source, l.From, &f, Period{m.AppendedMicros, math.MaxInt64}, 1)
 	periods := withoutGaps([]Period{{m.AppendedMicros, nowMicros}}, &coverage)
 	if m.AppendedMicros <= u.UntilMicros || watchedUntil(periods, m.AppendedMicros) < nowMicros-trail.UsualLag.Microseconds() {
 		return MayBeUnseen, err
 	}
-	return Absent, err
+	return NotArrived, err
 }
 
-// lacksFollowUp reports whether a value of a message has no follow-up or, if the link does not follow that value, none of the others.
-func lacksFollowUp(ctx context.Context, source Source, l *Link, m *trail.Message, value string) (lacks bool, err error) {
+// absentValues returns the values of a message that have no follow-up, if they include value or are all that the link follows.
+func absentValues(ctx context.Context, source Source, l *Link, m *trail.Message, value string) (absent []Absent, err error) {
 	q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: m.AppendedMicros, ToMicros: m.AppendedMicros + time.Millisecond.Microseconds()}
 	hasher, expected := source.IDHasher(), 0
 	isValue := func(left *trail.Message) bool { return !l.Mixed && slices.Contains(left.Keys, value) }
 	switch {
 	case l.byID() && hasher == nil:
-		return false, nil
+		return nil, nil
 	case l.byID():
 		values := q.Expected(m, hasher)
 		expected, q.Hashes = len(values), map[int64]bool{hasher.Hash(value): true}
@@ -64,15 +69,23 @@ func lacksFollowUp(ctx context.Context, source Source, l *Link, m *trail.Message
 	default:
 		q.Keys = slices.DeleteFunc(slices.Clone(m.Keys), func(key string) bool { return !strings.HasPrefix(key, l.KeyPrefix) })
 		if expected = len(q.Keys); expected == 0 {
-			return false, nil
+			return nil, nil
 		}
 	}
 	err = source.Unfollowed(ctx, q, func(left *trail.Message) error {
 		isWhollyLeft := len(left.Keys)+len(left.IDs.Hashes) == expected
-		lacks = lacks || left.ID == m.ID && (isValue(left) || isWhollyLeft)
+		if left.ID != m.ID || !isValue(left) && !isWhollyLeft {
+			return nil
+		}
+		for _, key := range left.Keys {
+			absent = append(absent, Absent{Key: key, StoredMicros: m.AppendedMicros})
+		}
+		for _, hash := range left.IDs.Hashes {
+			absent = append(absent, Absent{Hash: hash, StoredMicros: m.AppendedMicros})
+		}
 		return nil
 	})
-	return lacks, err
+	return absent, err
 }
 
 // IsReliableWithAlternatives reports whether nearly every key takes a link or one of its alternatives.

@@ -58,7 +58,7 @@ func TestUnreached(t *testing.T) {
 		}, ""},
 	} {
 		s := scene{Flows: Flows{Links: []flows.WatchedLink{link("paid", "booked")}, CheckedMicros: 50 * second, NowMicros: 60 * second},
-			messages: []trail.Message{sent("A", "paid", second)}, state: verdict.Consumed, arrival: flows.Absent}
+			messages: []trail.Message{sent("A", "paid", second)}, state: verdict.Consumed, arrival: flows.NotArrived}
 		s.ArrivalOf = func(*flows.Link, *trail.Message) flows.Arrival { return s.arrival }
 		c.change(&s)
 		j := Of(s.messages, nil)

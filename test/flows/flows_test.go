@@ -88,6 +88,7 @@ func testApplications(t *testing.T, keyless bool) {
 			testenv.Await(t, "the list of stopped keys to match the ledger", func() error { return compareStopped(t, n, l, &rows[i]) })
 		}
 	}
+	checkKeyPages(t, n, l)
 	steps, missed := l.keyedSteps(), 0
 	for pair, h := range steps {
 		if !slices.ContainsFunc(rows, func(r flows.Row) bool { return h.cause.in(r.From) && h.effect.in(r.Step) }) {
@@ -96,6 +97,41 @@ func testApplications(t *testing.T, keyless bool) {
 		}
 	}
 	t.Logf("%d arrows; %d of %d steps that share a key were found", len(rows), len(steps)-missed, len(steps))
+}
+
+// checkKeyPages compares the missed steps of some keys, and of their messages, with the ledger.
+func checkKeyPages(t *testing.T, n *harness.Node, l *ledger) {
+	const from, to, checked = "pharmacy_checks", "pharmacy_labels", 3
+	arrived, counts := l.keysOf("", trail.FlowStep{Topic: to}), map[bool]int{}
+	for id, all := range l.sent {
+		if all[0].Topic != from {
+			continue
+		}
+		key := all[0].Keys[0]
+		isLost := !arrived[key]
+		if counts[isLost]++; counts[isLost] > checked {
+			continue
+		}
+		for _, path := range []string{"/keys/" + url.PathEscape(key), "/messages/" + id} {
+			testenv.Await(t, "the missed step of "+path, func() error {
+				var page struct {
+					Unreached []struct {
+						State string
+						Step  trail.FlowStep
+					}
+				}
+				if err := harness.API(n.Console, path, &page); err != nil {
+					return err
+				}
+				u := page.Unreached
+				isRight := !isLost && len(u) == 0 || isLost && len(u) == 1 && u[0].State == "missed" && u[0].Step.Topic == to
+				return harness.Unless(isRight, "got %+v, and the ledger says lost: %v", u, isLost)
+			})
+		}
+	}
+	if counts[true] == 0 || counts[false] == 0 {
+		t.Errorf("%d keys were lost, and %d have arrived", counts[true], counts[false])
+	}
 }
 
 func checkArrow(t *testing.T, l *ledger, r *flows.Row) {

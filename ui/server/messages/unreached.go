@@ -81,6 +81,6 @@ func unreachedAfter(c *call.Call, ctx context.Context, life *api.MessageLife) []
 	default:
 		return nil
 	}
-	j := polledJourneyOf(c, ctx, q, true)
+	j := polledJourneyOf(c, ctx, q, q.Key != "")
 	return slices.DeleteFunc(unreachedSteps(c, ctx, &j, q.Trace != ""), func(u journey.UnreachedStep) bool { return u.ID != m.ID })
 }
