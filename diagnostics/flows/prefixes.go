@@ -146,7 +146,7 @@ func (c *candidate) fallsBehind() bool {
 	return medianDelay(c.pairs[n-n/10-1:]) > early[len(early)*9/10]+gap/2
 }
 
-// setChanges gives a link the changes between its steps. An alternative needs no proof of its own, because it may be too rare for that.
+// setChanges adds the changes between its steps to a link. An alternative needs no proof of its own, because it may be too rare for that.
 func (s *Survey) setChanges(l *Link) {
 	if l.ByTrace {
 		return
@@ -220,7 +220,7 @@ func (s *Survey) unusedChanges() map[changeBetween]bool {
 	return unused
 }
 
-// changedKeyNames returns the function that gives messages their names on a link by keys that changes prefixes.
+// changedKeyNames returns the function that names the messages of a link by keys that changes prefixes.
 func (s *Survey) changedKeyNames(l *Link, oneIn uint64) func(*seen) []name {
 	f := l.FollowUp()
 	isUnsampled := func(key string) bool { return trail.SampleHash(key)%oneIn != 0 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
@@ -49,11 +50,12 @@ func MayHaveChangedForm(ctx context.Context, source IDSource, from trail.FlowSte
 	}
 	// The store must not receive the keyed hash of a key, so it cannot select the forms if business IDs are involved.
 	q := trail.IDSample{FromMicros: math.MaxInt64, ToMicros: cmp.Or(f.UntilMicros, math.MaxInt64), All: f.ByID(), Brief: true}
-	values, stems := slices.Clone(values), map[int64]bool{}
+	values, stems, ends := slices.Clone(values), map[int64]bool{}, keyEnds{}
 	for i := range values {
 		v := &values[i]
 		if v.Key != "" {
 			v.Hash, q.FormsOf = h.Hash(v.Key), append(q.FormsOf, v.Key)
+			ends.add(v)
 		}
 		stems[v.Hash&trail.StemMask], q.FromMicros = true, min(q.FromMicros, v.StoredMicros-trail.FollowUpLead.Microseconds())
 	}
@@ -72,7 +74,7 @@ func MayHaveChangedForm(ctx context.Context, source IDSource, from trail.FlowSte
 	topics, later, size := topicsOf(from, &f), map[int64][]otherForm{}, 0
 	err := read(topics[1:], func(m *trail.Message) error {
 		if f.IsNext(m) {
-			size += addOtherForms(later, stems, m, &f, h)
+			size += addOtherForms(later, stems, m, &f, h) + ends.addForms(later, m, &f, h)
 		}
 		if size > maxOtherForms {
 			return errTooManyLookalikes
@@ -82,20 +84,39 @@ func MayHaveChangedForm(ctx context.Context, source IDSource, from trail.FlowSte
 	if err != nil || len(later) == 0 {
 		return inDoubt, err
 	}
-	earlier := map[int64]bool{}
+	earlier := map[int64]bool{} // whether the earlier step has each value that was found
+	for _, all := range later {
+		for _, o := range all {
+			for _, hash := range o.hashes {
+				earlier[hash] = false
+			}
+		}
+	}
 	err = read(topics[:1], func(m *trail.Message) error {
 		if !from.Has(m) || f.IsNext(m) {
 			return nil
 		}
 		for _, hash := range new(trail.FollowUp).Carried(nil, m, h) {
-			if later[hash&trail.StemMask] != nil && isFollowedKind(m, hash, &f, h) {
+			if _, isWanted := earlier[hash]; isWanted && isFollowedKind(m, hash, &f, h) {
 				earlier[hash] = true
 			}
 		}
 		return nil
 	})
+	isCommon := map[int64]bool{}
+	followsAnother := func(o otherForm) bool { // as US-123 does, if EU-123 is absent
+		return slices.ContainsFunc(o.hashes, func(hash int64) bool { return earlier[hash] })
+	}
+	for stem, all := range later {
+		forms := map[int64]bool{}
+		for _, o := range all {
+			forms[o.hashes[0]] = true
+		}
+		isCommon[stem], later[stem] = len(forms) > minKeys, slices.DeleteFunc(all, followsAnother)
+	}
 	for i, v := range values {
-		inDoubt[i] = slices.ContainsFunc(later[v.Hash&trail.StemMask], func(o otherForm) bool { return o.mayFollow(v, earlier) })
+		stem := v.Hash & trail.StemMask
+		inDoubt[i] = slices.ContainsFunc(later[stem], func(o otherForm) bool { return o.mayFollow(v, isCommon[stem]) })
 	}
 	return inDoubt, err
 }
@@ -119,13 +140,48 @@ func addOtherForms(later map[int64][]otherForm, stems map[int64]bool, m *trail.M
 	return len(byStem)
 }
 
-// mayFollow reports whether the message may be the follow-up of a value, given the values of the earlier step.
-func (o *otherForm) mayFollow(v Absent, earlier map[int64]bool) bool {
-	if slices.Contains(o.hashes, v.Hash) { // it has arrived since it was found absent
-		return true
+// keyEnds finds the forms of long keys whose prefix has a long number too, as in 10086-8841000123. Their stems differ. It maps the
+// ends of the absent keys to the hash of each key's stem.
+type keyEnds map[string]int64
+
+// add records a key's stem, and the long ends that follow a separator in it.
+func (ends keyEnds) add(v *Absent) {
+	for end := trail.StemOf(v.Key); len(end) >= trail.TailBytes; {
+		ends[end] = v.Hash & trail.StemMask
+		i := strings.IndexAny(end, trail.PrefixSeparators)
+		if i < 0 || len(end)-i-1 < minEnd {
+			return
+		}
+		end = end[i+1:]
 	}
-	if slices.ContainsFunc(o.hashes, func(hash int64) bool { return earlier[hash] }) { // as with EU-123 and US-123
-		return false
+}
+
+// minEnd is the length from which a part of a stem is unlikely to be a suffix that all keys share.
+const minEnd = 13
+
+// addForms is like addOtherForms for the keys that have one of the ends.
+func (ends keyEnds) addForms(later map[int64][]otherForm, m *trail.Message, f *trail.FollowUp, h *trail.IDHasher) int {
+	keys, byStem := carriedKeys(f.Changes, m.Keys), map[int64][]int64{}
+	for _, key := range keys {
+		for start := 0; start <= len(key)-trail.TailBytes; start++ {
+			if stem, isEnd := ends[key[start:]]; isEnd && h.Hash(key)&trail.StemMask != stem {
+				byStem[stem] = append(byStem[stem], h.Hash(key))
+			}
+		}
+	}
+	for stem, hashes := range byStem {
+		later[stem] = append(later[stem], otherForm{hashes: hashes, atMicros: m.AppendedMicros})
+	}
+	return len(byStem)
+}
+
+// mayFollow reports whether the message may be the follow-up of a value. If isCommon is set, many later messages have the value's stem,
+// as random keys that end in a digit do. More of the key must then match.
+func (o *otherForm) mayFollow(v Absent, isCommon bool) bool {
+	if isCommon && v.Key != "" && len(o.keys) > 0 {
+		const more = 4
+		end := v.Key[max(0, len(v.Key)-len(trail.StemOf(v.Key))-more):]
+		return slices.ContainsFunc(o.keys, func(key string) bool { return strings.HasSuffix(key, end) || strings.HasSuffix(end, key) })
 	}
 	stem, prefix := trail.StemOf(v.Key), prefixOfKey(v.Key)
 	if idmatch.Distinctive(stem) {
@@ -145,7 +201,7 @@ func (o *otherForm) mayFollow(v Absent, earlier map[int64]bool) bool {
 	return v.Key == "" || !slices.ContainsFunc(o.keys, isOtherThing)
 }
 
-// doubtChangedForms gives the reason Unknown to the stops that claim an absence, if they may have arrived with another prefix.
+// doubtChangedForms sets the reason Unknown in the stops that claim an absence, if they may have arrived with another prefix.
 func (s *Survey) doubtChangedForms(ctx context.Context, l *Link, stops []Stop) error {
 	var claims []*Stop
 	var values []Absent

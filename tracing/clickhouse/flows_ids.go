@@ -64,7 +64,7 @@ func (s *Reader) SampleIDs(ctx context.Context, q trail.IDSample, visit func(*tr
 	}
 	if q.All || len(q.FormsOf) > 0 {
 		selected := messageRows.between(q.FromMicros, q.ToMicros, sentTo(slices.Sorted(maps.Keys(q.OneIn))...))
-		if !q.All && len(q.FormsOf) <= keysPerQuery {
+		if !q.All && 2*len(q.FormsOf) <= keysPerQuery {
 			selected = selected.and(s.mayHaveForms(&q))
 		}
 		return s.streamWithIDs(ctx, selected, fields, visit)
@@ -97,7 +97,10 @@ func (s *Reader) SampleIDs(ctx context.Context, q trail.IDSample, visit func(*tr
 // keys match if one of the values has none.
 func (s *Reader) mayHaveForms(q *trail.IDSample) expr.Bool {
 	ofKeys, ofIDs, anyShort := map[int64]bool{}, map[int64]bool{}, false
+	tails := map[int64]bool{}
+	tailOf := func(key string) int64 { return int64(trail.KeyHash(key[max(0, len(key)-trail.TailBytes):])) }
 	for _, value := range q.FormsOf {
+		tails[tailOf(value)] = true
 		ofKeys[int64(trail.SampleHash(value))] = true
 		anyShort = anyShort || !trail.HasLongNumber(value)
 		if h := s.IDHasher(); h != nil && q.FormsAsIDs {
@@ -105,11 +108,12 @@ func (s *Reader) mayHaveForms(q *trail.IDSample) expr.Bool {
 		}
 	}
 	test := "reinterpretAsInt64(" + sampleHash + ") IN " + expr.NumberList(slices.Sorted(maps.Keys(ofKeys)))
+	test += fmt.Sprintf(" OR reinterpretAsInt64(cityHash64(right(k, %d))) IN %s", trail.TailBytes, expr.NumberList(slices.Sorted(maps.Keys(tails))))
 	if anyShort {
 		test += " OR " + longNumberAt + " = 0"
 	}
 	asKey := col.Keys.Any("arrayExists(k -> "+test+", $1)", func(key string) bool {
-		return ofKeys[int64(trail.SampleHash(key))] || anyShort && !trail.HasLongNumber(key)
+		return ofKeys[int64(trail.SampleHash(key))] || tails[tailOf(key)] || anyShort && !trail.HasLongNumber(key)
 	})
 	if len(ofIDs) == 0 {
 		return asKey

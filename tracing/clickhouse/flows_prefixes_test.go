@@ -60,7 +60,7 @@ func TestTheStoreFindsTheFormsOfAKey(t *testing.T) {
 	writeChangedKeys(t, s)
 	var keys []string
 	visit := func(m *trail.Message) error { keys = append(keys, m.Keys...); return nil }
-	for value, want := range map[string]string{"X101": "v2:支付101", "X71": "v2:支付71"} {
+	for value, want := range map[string]string{"X101": "v2:支付101", "X71": "v2:支付71", "5555支付104": "v2:支付104"} {
 		keys = nil
 		err := s.SampleIDs(t.Context(), trail.IDSample{FromMicros: at, ToMicros: at + 100, OneIn: map[string]uint64{"payments": 1}, FormsOf: []string{value}}, visit)
 		if err != nil || !slices.Contains(keys, want) || trail.HasLongNumber(value) && len(keys) > 1 {

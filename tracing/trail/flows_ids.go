@@ -131,8 +131,8 @@ type IDSample struct {
 	// caller chooses them. A message may be visited more than once.
 	Keys []string
 	// All and FormsOf replace the sample, so that OneIn only names the topics. All selects every message. FormsOf selects at least the
-	// messages with a key that has the stem of one of these values and, if FormsAsIDs is set, those with such a business ID. Set that
-	// only for a value that a user searches, because the store then receives a part of its keyed hash.
+	// messages with a key that has the stem or the last TailBytes of one of these values. FormsAsIDs adds those with a business ID
+	// that has the stem. Set it only for a value that a user searches, because the store then receives a part of its keyed hash.
 	All        bool
 	FormsOf    []string
 	FormsAsIDs bool

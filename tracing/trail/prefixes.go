@@ -15,7 +15,7 @@ import (
 const stemDigits = 3
 
 // StemOf returns a value without its prefix. The stem is a UUID at the end of the value, or else starts at the first number of three
-// digits or, failing that, at the last number. A value without digits has no prefix.
+// digits or, failing that, at the last number. Without digits, it is the text after the last separator.
 func StemOf(value string) string {
 	if value == "" || len(value) >= stemDigits && isDigit(value[0]) && isDigit(value[1]) && isDigit(value[2]) {
 		return value
@@ -24,8 +24,17 @@ func StemOf(value string) string {
 		return id
 	}
 	start, _ := numberStart(value)
+	if !isDigit(value[start]) {
+		start = strings.LastIndexAny(value[:len(value)-1], PrefixSeparators) + 1
+	}
 	return value[start:]
 }
+
+// PrefixSeparators has the characters that commonly end a prefix.
+const PrefixSeparators = "-_:/#."
+
+// TailBytes is the length of a key's end by which IDSample.FormsOf also selects it.
+const TailBytes = 8
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 

@@ -24,6 +24,14 @@ func TestTheFormsOfAValueHaveOneStem(t *testing.T) {
 	}
 }
 
+func TestTheStemOfAValueWithoutDigits(t *testing.T) {
+	for value, want := range map[string]string{"PAY_qwerty": "qwerty", "qwerty": "qwerty", "-": "-", "a-": "a-", "": ""} {
+		if got := StemOf(value); got != want {
+			t.Errorf("the stem of %q is %q", value, got)
+		}
+	}
+}
+
 func TestPrefixChangesAsText(t *testing.T) {
 	want := PrefixChanges{{To: "PAY_"}, {From: "id=5%,", To: "~"}, {From: "~a"}, {Shift: 0x7fffffff << stemBits}}
 	if got, err := ParsePrefixChanges(want.String()); err != nil || !slices.Equal(got, want) {

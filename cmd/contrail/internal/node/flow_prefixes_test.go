@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// A deployment starts to add a prefix, and loses every fifth order from then on. One order arrives with a prefix of its own.
+// A deployment starts to add a prefix, and later loses twenty orders. One order arrives with a prefix of its own.
 func TestAFlowThatChangesAPrefix(t *testing.T) {
 	f := newTeamFixture(t)
 	f.administer("alpha", `/definitions/apply {"mode":"create","topics":[{"name":"alpha-paid","queues":1},{"name":"omega-booked","queues":1}]}`)
@@ -33,9 +33,9 @@ func TestAFlowThatChangesAPrefix(t *testing.T) {
 		switch {
 		case i < 40:
 			send("omega-booked", number(i))
-		case i%5 == 0:
+		case 60 <= i && i < 80:
 			want = append(want, number(i))
-		case i == 61:
+		case i == 85:
 			send("omega-booked", "ODD-"+number(i))
 		default:
 			send("omega-booked", "PAY_"+number(i))
@@ -67,7 +67,7 @@ func TestAFlowThatChangesAPrefix(t *testing.T) {
 		number(41):                       "alpha-paid:false",
 		number(41) + "?forms=1":          "alpha-paid:false omega-booked:true",
 		"PAY_" + number(41) + "?forms=1": "alpha-paid:true omega-booked:false",
-		number(61) + "?forms=1":          "alpha-paid:false",
+		number(85) + "?forms=1":          "alpha-paid:false",
 	} {
 		var stops []string
 		for _, s := range call[api.KeyJourney](f, "admin", "/keys/"+path).Stops {
@@ -77,7 +77,7 @@ func TestAFlowThatChangesAPrefix(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", path, stops, want)
 		}
 	}
-	if _, text := f.request("alpha", "/keys/"+number(41)+"?forms=1"); strings.Contains(text, "PAY_") || !strings.Contains(text, "alpha-paid") {
+	if _, text := f.request("alpha-user", "/keys/"+number(41)+"?forms=1"); strings.Contains(text, "PAY_") || !strings.Contains(text, "alpha-paid") {
 		t.Errorf("another team's message is shown: %s", text)
 	}
 }
