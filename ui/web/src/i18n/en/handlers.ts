@@ -19,7 +19,7 @@ export const handlers = {
     mixed: 'The selected messages have different errors, and some of those may be harmless. Choose one.',
     none: 'No error was reported for the messages that this group acknowledged in this time range.',
     noReports: 'No application has reported its errors over OTLP.',
-    examined: (n: string) => `Only the newest ${n} messages were examined, so there may be more errors.`,
+    examined: (n: string) => `The list covers only the newest ${counted(n, 'message')}, so there may be more errors.`,
     omitted: (n: string) => `Not listed: ${counted(n, 'rarer error')}.`,
     unreadable: 'The errors of these messages could not be read.',
   },
