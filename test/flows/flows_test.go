@@ -83,12 +83,7 @@ func testApplications(t *testing.T, keyless bool) {
 	}
 	for i := range rows {
 		checkArrow(t, l, &rows[i])
-		if !rows[i].Reused {
-			// The ledger already has the scheduled messages that are not due yet.
-			testenv.Await(t, "the list of stopped keys to match the ledger", func() error { return compareStopped(t, n, l, &rows[i]) })
-		}
 	}
-	checkKeyPages(t, n, l)
 	steps, missed := l.keyedSteps(), 0
 	for pair, h := range steps {
 		if !slices.ContainsFunc(rows, func(r flows.Row) bool { return h.cause.in(r.From) && h.effect.in(r.Step) }) {
@@ -97,6 +92,13 @@ func testApplications(t *testing.T, keyless bool) {
 		}
 	}
 	t.Logf("%d arrows; %d of %d steps that share a key were found", len(rows), len(steps)-missed, len(steps))
+	checkKeyPages(t, n, l)
+	for i := range rows {
+		if !rows[i].Reused {
+			// The ledger already has the scheduled messages that are not due yet.
+			testenv.Await(t, "the list of stopped keys to match the ledger", func() error { return compareStopped(t, n, l, &rows[i]) })
+		}
+	}
 }
 
 // checkKeyPages compares the missed steps of some keys, and of their messages, with the ledger.
