@@ -249,7 +249,7 @@ restarts: library ## official clients through rolling restarts: direct, behind H
 	$(GOTEST) -timeout 90m -count=1 -v -tags exhaustive ./test/networks -run '^Test(Rolling|Chart)' $(FLAGS)
 
 flows: library ## the flows of ten applications, and the repair of a shop across a restart, checked against their ledgers; takes 10 minutes
-	$(GOTEST) -timeout 30m -count=1 -v -tags exhaustive ./test/flows $(FLAGS)
+	$(GOTEST) -count=1 -v -tags exhaustive ./test/flows $(FLAGS)
 
 handlers: library ## the errors that applications report over OTLP, through a kill and a collector, and a flood of spans; needs root; FLAGS go to go test
 	$(GOTEST) -count=1 -v -tags exhaustive ./test/handlers $(FLAGS)

@@ -40,7 +40,7 @@ var allowed = map[string][]string{
 var alsoAllowed = map[string][]string{
 	"broker/operations/site": {"tracing/trail"},
 	"diagnostics/preview":    {"broker/state/dedup"},
-	"test/flows":             {"ui/api", "diagnostics/flows"},
+	"test/flows":             {"ui/api", "diagnostics/flows", "diagnostics/replay"},
 	"test/handlers":          {"ui/api"},
 	"test/workloads":         {"alerts/notify"},
 	"test/features":          {"diagnostics/preview", "diagnostics/reconcile", "diagnostics/verdict"},

@@ -267,7 +267,6 @@ var limits = []struct {
 		{"Keys in a list of stopped keys", "diagnostics/flows.MaxStopped", plain},
 		{"Business IDs that a list, a replay or a rule compares at once", "tracing/clickhouse.maxJoinedValues", plain},
 		{"Consumer groups whose outcomes are read for a step without a known group", "diagnostics/flows.maxJudged", plain},
-		{"Other steps that are checked as prerequisites of a step", "diagnostics/flows.maxPrerequisites", plain},
 		{"Steps that a key's page can show as missed", "diagnostics/flows.maxWatched", plain},
 		{"Changes of a prefix in one step", "tracing/trail.MaxPrefixChanges", plain},
 		{"Pairs of sampled values that are compared for such changes", "diagnostics/flows.maxTwins", plain},

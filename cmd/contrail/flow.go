@@ -125,7 +125,7 @@ func (f *flowFlags) printRow(w io.Writer, rows []flows.Row, n int) {
 	if r.Group != "" {
 		by = f.text("cli.by", "group", r.Group, "evidence", "cli.by-"+r.GroupEvidence)
 	} else if n := len(r.Candidates); 0 < n && n <= maxCandidatesShown {
-		by = f.text("cli.candidates", "groups", strings.Join(r.Candidates, ", "))
+		by = f.text("cli.candidates", "groups", strings.Join(r.Candidates, " / "))
 	} else if by != "" {
 		by = f.text("cli.producer", "producer", by)
 	}

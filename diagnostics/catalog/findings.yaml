@@ -801,8 +801,8 @@ step-before:
   en: "Before, {before:percent} of the keys arrived. The last one stopped at {last:time}."
   zh: "此前有 {before:percent} 的 Key 继续流转。最近一次中断发生在 {last:time}。"
 step-candidates:
-  en: "The sender is probably one of these consumer groups: {candidates}."
-  zh: "发送方可能是以下消费组之一：{candidates}。"
+  en: "The sender is not known for certain. It may be: {candidates}."
+  zh: "无法确定发送方，可能是：{candidates}。"
 step-no-sender:
   en: "No consumer group is known to send to {next}."
   zh: "无法确定由哪个消费组向 {next} 发送消息。"

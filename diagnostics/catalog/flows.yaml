@@ -269,8 +269,8 @@ cli.replay-doubtful:
   en: "Replay them only if you have ruled that out, and the consumer is fixed: {command}"
   zh: "仅在排除上述情况并修复消费者后才可重放：{command}"
 cli.candidates:
-  en: "one of {groups}"
-  zh: "{groups} 之一"
+  en: "maybe {groups}"
+  zh: "可能是 {groups}"
 cli.rule:
   en: "If every key should arrive, get notified when some do not: {command}"
   zh: "如果每个 Key 都应到达，可在未到达时接收通知：{command}"

@@ -3,7 +3,6 @@ package flows
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -11,11 +10,6 @@ import (
 
 // A step that waits for two others rightly sends nothing while one of them is missing. So does one whose arrow skips a step. This
 // file finds such steps from the keys alone, because they are often performed by several groups or by none that can be named.
-
-const (
-	probedForSteps   = 50 // arrived keys that are searched for other steps
-	maxPrerequisites = 12
-)
 
 // markBlocked changes the reason of the stops that have not reached one of a link's prerequisites.
 func (s *Survey) markBlocked(ctx context.Context, l *Link, stops []Stop) error {
@@ -45,14 +39,14 @@ func (s *Survey) markBlocked(ctx context.Context, l *Link, stops []Stop) error {
 	return nil
 }
 
-// prerequisites returns links from l's earlier step to the steps that keys pass before they reach l's later step, and without which
-// they do not. The earliest is first.
+// prerequisites returns links from l's earlier step to those of its predecessors without which keys do not arrive. The others are
+// only faster. The earliest is first.
 func (s *Survey) prerequisites(l *Link) (all []*Link) {
 	own := map[*seen]passage{}
 	for _, p := range s.measure(l).passages {
 		own[p.seen] = p
 	}
-	for _, step := range s.stepsBefore(l) {
+	for _, step := range l.Predecessors {
 		other := &Link{From: l.From, To: step, ByTrace: true}
 		if !l.ByTrace {
 			other = s.LinkBetween(l.From, step)
@@ -74,31 +68,4 @@ func (s *Survey) prerequisites(l *Link) (all []*Link) {
 	}
 	slices.SortStableFunc(all, func(a, b *Link) int { return cmp.Compare(s.measure(a).median, s.measure(b).median) })
 	return all
-}
-
-// stepsBefore returns the other steps that often have a key before it reaches a link's later step. It leaves out those that lead
-// to the earlier step, because every key has passed them.
-func (s *Survey) stepsBefore(l *Link) []trail.FlowStep {
-	m := s.measure(l)
-	arrived, counts := m.arrived(), map[trail.FlowStep]int{}
-	for _, oneIn := range slices.Compact(slices.Sorted(maps.Values(s.oneIn))) {
-		if oneIn < m.oneIn {
-			continue
-		}
-		x, probed := s.index(oneIn), 0
-		for i := 0; i < len(arrived) && probed < probedForSteps; i++ {
-			p := arrived[i]
-			probed += order(len(x.names[p.seen]) > 0)
-			for _, n := range x.names[p.seen] {
-				for _, o := range x.byName[n] {
-					counts[o.step] += order(o.AppendedMicros <= p.arrivalMicros() && !has(l.From, o) && !has(l.To, o))
-				}
-			}
-		}
-	}
-	maps.DeleteFunc(counts, func(step trail.FlowStep, n int) bool {
-		return n < minKeys || s.leadsTo(step, l.From, map[trail.FlowStep]bool{})
-	})
-	steps := slices.SortedFunc(maps.Keys(counts), func(a, b trail.FlowStep) int { return cmp.Or(counts[b]-counts[a], compareSteps(a, b)) })
-	return steps[:min(len(steps), maxPrerequisites)]
 }

@@ -184,7 +184,7 @@ func TestTheUsualShareIsNotRepaired(t *testing.T) {
 func TestOnlyTheEarliestBrokenStepIsReported(t *testing.T) {
 	for broken, want := range map[string]string{
 		"booked":  "step-stopped booked 50 step-repair",
-		"shipped": "step-stopped shipped 50 step-repair",
+		"shipped": "step-stopped shipped 50 step-find-sender", // either of its two listeners
 	} {
 		withAndWithoutKeys(t, func(t *testing.T, w *world) {
 			w.each(500, func(i int, at int64, key string) {

@@ -119,8 +119,12 @@ func (s *Survey) findBroken(ctx context.Context, judge Judge, suspects []Breakag
 		if err != nil {
 			return nil, err
 		}
-		if isBroken && !slices.ContainsFunc(broken, b.isOtherInputOf) {
+		switch same := slices.IndexFunc(broken, b.isOtherInputOf); {
+		case !isBroken:
+		case same < 0:
 			broken = append(broken, b)
+		case broken[same].Group == "":
+			broken[same].Candidates = slices.Compact(slices.Sorted(slices.Values(slices.Concat(broken[same].Candidates, b.Candidates))))
 		}
 	}
 	return broken, nil
