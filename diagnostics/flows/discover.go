@@ -307,9 +307,6 @@ func (t *times) inOrder() bool {
 // pull is positive if the later step waits for the second candidate, negative if it waits for the first, and 0 if the delays do not
 // show that. In a chain, a late second step delays the later one. Beside it, a late second step only shortens the time that is left.
 func (t *times) pull() float64 {
-	if len(t.between) < minKeys {
-		return 0
-	}
 	pull := rankCorrelation(t.between, t.afterFirst) + rankCorrelation(t.between, t.afterSecond)
 	if math.Abs(pull) > max(0.4, 5/math.Sqrt(float64(len(t.between)))) {
 		return pull

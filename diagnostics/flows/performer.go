@@ -185,23 +185,11 @@ func (c *candidate) contest(all []*candidate) {
 		if rival == c || !c.isAccompaniedBy(rival) {
 			continue
 		}
-		// A join waits for this step only when it is the last to arrive.
 		t := timesOf(rival, c)
-		if waitsForOwnStep := t.pull() > 0 || t.whereSecondIsLast().pull() > 0; !waitsForOwnStep {
+		if waitsForOwnStep := t.pull() > 0; !waitsForOwnStep {
 			c.Contest(&rival.Result)
 		}
 	}
-}
-
-func (t *times) whereSecondIsLast() *times {
-	some := &times{}
-	for i, between := range t.between {
-		if between > 0 {
-			some.between = append(some.between, between)
-			some.afterFirst, some.afterSecond = append(some.afterFirst, t.afterFirst[i]), append(some.afterSecond, t.afterSecond[i])
-		}
-	}
-	return some
 }
 
 // isAccompaniedBy reports whether another candidate precedes nearly all of a candidate's later messages too.
