@@ -11,7 +11,7 @@ import (
 // An alert keeps firing after its problem has ended: a measure over a window stays high until the window has passed, and a resolution
 // waits for a relapse. This file finds that end, so that the alert's text can be in the past tense.
 
-// currentWindow is the period that stands for the present.
+// currentWindow is the period that counts as the present.
 const currentWindow = inspect.DeadCurrent
 
 // A present describes the newest part of a measure's window.

@@ -75,13 +75,13 @@ func (w *Watcher) Run(ctx context.Context, hasTraffic func() bool, failed func(e
 			pause = recheckFound
 			continue
 		}
-		began := time.Now()
+		start := time.Now()
 		limited, cancel := context.WithTimeout(ctx, watchTimeout)
-		if err := w.look(trail.Pin(limited), began); err != nil && ctx.Err() == nil {
+		if err := w.look(trail.Pin(limited), start); err != nil && ctx.Err() == nil {
 			failed(err)
 		}
 		cancel()
-		pause = min(max(watchInterval, watchCost*time.Since(began)), maxWatchPause)
+		pause = min(max(watchInterval, watchCost*time.Since(start)), maxWatchPause)
 	}
 }
 

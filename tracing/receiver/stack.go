@@ -129,7 +129,7 @@ func parseLines(text string) (chain []thrown, java bool) {
 	return chain, java
 }
 
-// wraps reports whether a Python exception stands for the one during whose handling it arose. Otherwise the application's except block
+// wraps reports whether a Python exception is a wrapper of the one during whose handling it arose. Otherwise the application's except block
 // has a bug of its own. statement is the source line that has raised it, if that is known.
 func wraps(t, handled *thrown, statement string) bool {
 	if len(t.frames) == 0 || len(handled.frames) == 0 {
