@@ -202,15 +202,15 @@ advice-blocked:
 advice-usual:
   en: "This is usual: {share:percent} of the keys have reached {step} ever since {since:time}. The step probably filters on purpose, so no replay is offered. If it used to pass on more, start the range at that time."
   zh: "这属于常态：自 {since:time} 起，到达 {step} 的 Key 一直为 {share:percent}。该步骤很可能是有意过滤，因此不提供重放。如果过去的比例更高，请将时间范围的起点设到那时。"
-advice-earlier:
-  en: "A replay leaves out {keys:count|key|keys} from before {at:time}, when {share:percent} arrived, because the step may drop a few on purpose."
-  zh: "重放不包含 {at:time} 之前的 {keys:number} 个 Key：当时有 {share:percent} 到达，该步骤可能会有意丢弃少量 Key。"
+advice-outside:
+  en: "A replay leaves out {keys:count|key|keys} that stopped while nearly all arrived. To include them, widen its --from and --to."
+  zh: "重放不包含在几乎全部 Key 都到达期间中断的 {keys:number} 个 Key。如需包含，请扩大其 --from 和 --to。"
 doubt-held:
   en: "{keys:count|key|keys} may still be waiting inside the application, such as in a thread pool or an outbox, and a replay would then handle them twice. Check that, or list them again once newer keys arrive."
   zh: "有 {keys:number} 个 Key 可能仍在应用内部（如线程池或发件箱）等待，此时重放会导致重复处理。请先确认，或等较新的 Key 到达后再次查看。"
-doubt-unsettled:
-  en: "At best, {share:percent} of the keys have reached {step}, so some of these may have stopped on purpose. A replay would handle those again too."
-  zh: "到达 {step} 的 Key 最多时也只有 {share:percent}，因此其中部分 Key 可能是有意中断的。重放也会再次处理它们。"
+doubt-filtered:
+  en: "Some keys do not reach {step} even at its best times, so some of these may have stopped on purpose. A replay would handle those again too."
+  zh: "即使在情况最好时也有 Key 未到达 {step}，因此其中部分 Key 可能是有意中断的。重放也会再次处理它们。"
 doubt-blocked:
   en: "A replay would also deliver {keys:count|key|keys} that {keys:plural|has|have} not reached {awaits}. Repair that step first."
   zh: "重放还会投递 {keys:number} 个尚未到达 {awaits} 的 Key。请先修复该步骤。"

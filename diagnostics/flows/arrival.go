@@ -35,7 +35,7 @@ func ArrivalOf(ctx context.Context, source Source, l *Link, m *trail.Message, va
 	if err != nil || !existed {
 		return Arrived, err
 	}
-	inDoubt, err := MayHaveChangedForm(ctx, source, l.From, f, absent)
+	inDoubt, err := MayHaveChangedForm(ctx, source, l.From, f, m.AppendedMicros, absent)
 	if err != nil || slices.Contains(inDoubt, true) {
 		return MayBeUnseen, err
 	}

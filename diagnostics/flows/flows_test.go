@@ -95,9 +95,11 @@ func (w *world) Handlings(context.Context, []trail.Message) (trail.Sample, error
 	return w.records, nil
 }
 
-func (w *world) Redeliveries(_ context.Context, _, _ int64, _ []string, visit func(*trail.Message)) error {
+func (w *world) Redeliveries(_ context.Context, from, to int64, _ []string, visit func(*trail.Message)) error {
 	for _, m := range w.copies {
-		visit(&m)
+		if from <= m.AppendedMicros && m.AppendedMicros < to {
+			visit(&m)
+		}
 	}
 	return nil
 }

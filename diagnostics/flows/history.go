@@ -1,7 +1,9 @@
 package flows
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -19,7 +21,7 @@ const (
 )
 
 const (
-	// minHeldRun is the number of missing keys at the end of one queue from which its consumer may be stuck.
+	// minHeldRun is the number of missing keys since an instance fell silent from which it may be stuck.
 	minHeldRun = 5
 	// minRecurring is the number of keys from which something is no accident.
 	minRecurring = 3
@@ -33,12 +35,14 @@ type History struct {
 	Habit      Habit
 	Share      float64 // that has arrived while the link did best
 	FromMicros int64   // when the oldest sampled key was stored
-	// BrokenFromMicros is 0 unless some keys went missing even while the link worked. It is then the time at which far more did.
-	BrokenFromMicros int64
+	// Broken spans the phases in which keys went missing, if the link has also worked. Otherwise it is empty.
+	Broken Period
 
-	nowMicros    int64
-	newestMicros int64           // when the newest key that has arrived was stored
-	stuckSince   map[queue]int64 // the same for each queue that ends with a run of missing keys
+	missesWhenWorking bool    // some keys went missing outside Broken too
+	keysPerMicro      float64 // how many keys entered the link
+	nowMicros         int64
+	newestMicros      int64 // when the newest key that has arrived was stored
+	stuckMicros       int64 // if not 0, the same for an instance that seems to be stuck
 	// catchUpMicros is how long keys have taken that newer keys had overtaken, as with a job that repeats failed sends.
 	catchUpMicros int64
 }
@@ -69,7 +73,7 @@ func ReadHistory(ctx context.Context, source Source, l *Link, fromMicros, nowMic
 	h := &History{Pace: m.Pace, nowMicros: nowMicros}
 	h.noteOrder(m.passages, s.deliveredOnce(l, m.passages))
 	// The keys that nothing has overtaken may be waiting, so they say nothing about the usual share.
-	h.noteHabit(slices.DeleteFunc(s.judged(m), func(p passage) bool { return p.AppendedMicros > h.newestMicros }))
+	h.noteHabit(slices.DeleteFunc(s.judged(m), func(p passage) bool { return p.AppendedMicros > h.newestMicros }), m.oneIn)
 	if m.oneIn > 1 && !h.isQueued(nowMicros) && nowMicros-start > maxPaceRange.Microseconds() {
 		if s, err = readLink(ctx, source, l, Period{nowMicros - WatchedTime.Microseconds(), nowMicros}); err != nil {
 			return nil, err
@@ -93,9 +97,10 @@ func readLink(ctx context.Context, source Source, l *Link, p Period) (*Survey, e
 	return s, s.readRedeliveries(ctx, q.Known)
 }
 
-func (h *History) noteHabit(judged []passage) {
+func (h *History) noteHabit(judged []passage, oneIn uint64) {
 	if len(judged) > 0 {
 		h.FromMicros = judged[0].AppendedMicros
+		h.keysPerMicro = float64(len(judged)) * float64(oneIn) / float64(judged[len(judged)-1].AppendedMicros-h.FromMicros+1)
 	}
 	if isSteady(judged) {
 		h.Habit, h.Share = PassesSome, shareArrived(judged)
@@ -107,33 +112,35 @@ func (h *History) noteHabit(judged []passage) {
 			h.Share = max(h.Share, shareArrived(phase))
 		}
 	}
-	if h.Share < reliable {
+	if h.Share < reliable || len(judged) == 0 {
 		h.Habit = Unsettled
 		return
 	}
-	if first := phases[0]; len(phases) > 1 && shareArrived(first) >= reliable && countOf(first, passage.isMissing) >= minRecurring {
-		// In a sample, the first lost key may lie anywhere after the last sampled key that was fine.
-		h.BrokenFromMicros = first[len(first)-1].AppendedMicros + 1
+	// In a sample, a fault may extend to the nearest sampled keys that were fine.
+	lastFine, misses := int64(0), 0
+	for _, phase := range phases {
+		switch isWorking := shareArrived(phase) >= reliable; {
+		case !isWorking && h.Broken.FromMicros == 0:
+			h.Broken = Period{lastFine + 1, math.MaxInt64}
+		case !isWorking:
+			h.Broken.ToMicros = math.MaxInt64
+		case h.Broken.ToMicros == math.MaxInt64:
+			h.Broken.ToMicros = phase[0].AppendedMicros
+		}
+		lastFine = phase[len(phase)-1].AppendedMicros
+		misses += order(shareArrived(phase) >= reliable) * countOf(phase, passage.isMissing)
 	}
+	h.missesWhenWorking = misses >= minRecurring
 }
 
 // noteOrder records which keys have been overtaken. arrived has those of all that needed only one delivery.
 func (h *History) noteOrder(all, arrived []passage) {
-	newest, runs := map[queue]int64{}, map[queue]int{}
 	for _, p := range all {
-		switch q := (queue{p.Broker, p.QueueID}); p.state {
-		case missing:
-			runs[q]++
-		case reached, elsewhere, scheduled:
-			h.newestMicros, newest[q], runs[q] = p.AppendedMicros, p.AppendedMicros, 0
+		if p.state == reached || p.state == elsewhere || p.state == scheduled {
+			h.newestMicros = p.AppendedMicros
 		}
 	}
-	h.stuckSince = map[queue]int64{}
-	for q, run := range runs {
-		if run >= minHeldRun {
-			h.stuckSince[q] = newest[q]
-		}
-	}
+	h.stuckMicros = stuckSince(all, arrived)
 	var delays []int64
 	firstNewer := map[queue]int64{} // the earliest arrival among the newer keys of each queue
 	for _, p := range slices.Backward(arrived) {
@@ -151,9 +158,39 @@ func (h *History) noteOrder(all, arrived []passage) {
 	}
 }
 
-// MayBeHeld reports whether nothing shows that the key of a message is lost, rather than waiting inside the application. A pool or an
-// outbox that stands still looks exactly like a handler that drops everything, until a newer key arrives.
-func (h *History) MayBeHeld(broker string, queueID int32, storedMicros int64) bool {
-	since, isStuck := h.stuckSince[queue{broker, queueID}]
-	return storedMicros > h.newestMicros || isStuck && storedMicros > since || storedMicros+h.catchUpMicros > h.nowMicros
+// stuckSince returns when an instance sent its last key, if it has been silent since, nothing has replaced it, and keys are still going
+// missing. Otherwise it returns 0. The other instances' keys do not overtake those of a stuck one.
+func stuckSince(all, arrived []passage) int64 {
+	settled := slices.DeleteFunc(slices.Clone(all), func(p passage) bool { return p.state != reached && p.state != missing })
+	if !slices.ContainsFunc(settled[max(0, len(settled)-3*lateOneIn):], passage.isMissing) {
+		return 0
+	}
+	active := map[string]Period{}
+	for _, p := range arrived {
+		active[p.sender] = Period{cmp.Or(active[p.sender].FromMicros, p.AppendedMicros), p.AppendedMicros}
+	}
+	var silentSince []int64
+	for _, period := range active {
+		missedSince := countOf(settled, func(p passage) bool { return p.isMissing() && p.AppendedMicros > period.ToMicros })
+		if missedSince >= minHeldRun {
+			silentSince = append(silentSince, period.ToMicros)
+		}
+	}
+	// An instance that has started after the others replaces the one that fell silent first.
+	replacements := 0
+	for _, period := range active {
+		replacements += order(period.FromMicros > arrived[min(len(arrived)-1, 2*minBaseline)].AppendedMicros)
+	}
+	slices.Sort(silentSince)
+	if replacements >= len(silentSince) {
+		return 0
+	}
+	return silentSince[replacements]
+}
+
+// MayBeHeld reports whether nothing shows that a key is lost, rather than waiting inside the application. A pool or an outbox that
+// stands still looks exactly like a handler that drops everything, until a newer key arrives.
+func (h *History) MayBeHeld(storedMicros int64) bool {
+	isBehindStuck := h.stuckMicros > 0 && storedMicros > h.stuckMicros
+	return storedMicros > h.newestMicros || isBehindStuck || storedMicros+h.catchUpMicros > h.nowMicros
 }

@@ -42,6 +42,9 @@ func (s *Survey) markBlocked(ctx context.Context, l *Link, stops []Stop) error {
 // prerequisites returns links from l's earlier step to those of its predecessors without which keys do not arrive. The others are
 // only faster. The earliest is first.
 func (s *Survey) prerequisites(l *Link) (all []*Link) {
+	if len(l.Predecessors) == 0 {
+		return nil
+	}
 	own := map[*seen]passage{}
 	for _, p := range s.measure(l).passages {
 		own[p.seen] = p

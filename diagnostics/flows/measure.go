@@ -2,13 +2,9 @@ package flows
 
 import (
 	"slices"
-	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
-
-// minUsual is the least time that a key is given to reach the next step. It covers the commit of an offset and the trail's lag.
-const minUsual = 10 * time.Second
 
 // A state is the progress of one sampled key on one link.
 type state int
@@ -30,7 +26,8 @@ type passage struct {
 	key      name
 	state    state
 	took     int64
-	repeated bool // the later step has the key more often than the earlier one
+	sender   string // the client that has sent its message in the later step
+	repeated bool   // the later step has the key more often than the earlier one
 }
 
 // A measurement has the passages of a link, oldest first.
@@ -82,20 +79,9 @@ func (s *Survey) measure(l *Link) *measurement {
 		}
 		out.passages = append(out.passages, own...)
 	}
-	var delays []int64
-	for _, p := range out.passages {
-		if p.state == reached && p.took >= 0 {
-			delays = append(delays, p.took)
-		}
-	}
-	out.UsualMicros = minUsual.Microseconds()
-	slices.Sort(delays)
-	if len(delays) > 0 {
-		out.median, out.p99 = delays[len(delays)/2], delays[len(delays)*99/100]
-		// Keys that were repaired have taken very long, and must not count as usual.
-		out.UsualMicros = max(out.UsualMicros, min(2*out.p99, 10*max(out.median, delays[len(delays)/4])))
-	}
-	out.Pace = paceOf(s.deliveredOnce(l, out.passages), out.UsualMicros, s.q.NowMicros)
+	out.median, out.p99 = delaysOf(out.arrived())
+	once := s.deliveredOnce(l, out.passages)
+	out.Pace = paceOf(once, usualOf(out.passages, once), s.q.NowMicros)
 	sent, absent := s.undeliveredKeys(l), 0
 	for _, p := range out.passages {
 		absent += order(p.state == missing && !sent[p.key.text] && s.lateness(p.AppendedMicros, out.Pace) == missing)
@@ -167,7 +153,7 @@ func (x *index) follow(l *Link, m *seen, n name) passage {
 	for _, o := range others {
 		switch {
 		case has(l.To, o) && o != m:
-			p.state, p.took = reached, o.AppendedMicros-m.AppendedMicros
+			p.state, p.took, p.sender = reached, o.AppendedMicros-m.AppendedMicros, o.ProducerClient
 			if p.took >= 0 {
 				return p
 			}

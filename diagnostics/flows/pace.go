@@ -13,6 +13,8 @@ import (
 // sign of such a queue is that old keys still arrive. This file finds the head of that queue.
 
 const (
+	// minUsual is the least time that a key is given to reach the next step. It covers the commit of an offset and the trail's lag.
+	minUsual = 10 * time.Second
 	// A queue counts as working for three times its longest pause after its last arrival, within these limits.
 	minQuiet = 30 * time.Second
 	maxQuiet = 5 * time.Minute
@@ -38,6 +40,47 @@ func (p Pace) isQueued(storedMicros int64) bool {
 }
 
 func (p passage) arrivalMicros() int64 { return p.AppendedMicros + p.took }
+
+// delaysOf returns the median and the 99th percentile of the time that some keys took to arrive.
+func delaysOf(arrived []passage) (median, p99 int64) {
+	var delays []int64
+	for _, p := range arrived {
+		if p.took >= 0 {
+			delays = append(delays, p.took)
+		}
+	}
+	if len(delays) == 0 {
+		return 0, 0
+	}
+	slices.Sort(delays)
+	return delays[len(delays)/2], delays[len(delays)*99/100]
+}
+
+// usualOf returns the time that every key is given. arrived has those of all passages that needed only one delivery.
+func usualOf(all, arrived []passage) int64 {
+	allowance := func(arrived []passage) int64 {
+		median, p99 := delaysOf(arrived)
+		return max(minUsual.Microseconds(), min(2*p99, 10*median)) // a few very slow keys are not usual
+	}
+	usual := allowance(arrived)
+	// A backlog that has drained must not hide the losses after it. It is over once a run of keys has been far quicker, and the run must
+	// be long enough not to be the end of a periodic batch.
+	slow := untilLast(arrived, func(p passage) bool { return p.took > usual/20 })
+	quick := arrived[len(slow):]
+	if len(slow) == 0 || len(quick) < minBaseline {
+		return usual
+	}
+	run := Period{quick[0].AppendedMicros, quick[len(quick)-1].AppendedMicros}
+	_, longest := delaysOf(quick)
+	isLong := run.ToMicros-run.FromMicros >= max(minQuiet.Microseconds(), 3*longest)
+	mayBeSlow := func(p passage) bool {
+		return p.state == missing && run.FromMicros <= p.AppendedMicros && p.AppendedMicros <= quick[minBaseline-1].AppendedMicros
+	}
+	if isLong && !slices.ContainsFunc(all, mayBeSlow) {
+		return allowance(quick)
+	}
+	return usual
+}
 
 // paceOf returns the pace of the keys that have arrived after a single delivery, which must be in the order of storing.
 func paceOf(arrived []passage, usualMicros, nowMicros int64) Pace {
@@ -112,7 +155,7 @@ func (s *Survey) readRedeliveries(ctx context.Context, links []*Link) error {
 	for _, l := range links {
 		m := s.measure(l)
 		for _, p := range m.passages {
-			if p.state == reached && p.took > m.UsualMicros/2 && !slices.Contains(slow[p.ID], p.seen) {
+			if p.state == reached && p.took > minUsual.Microseconds()/2 && !slices.Contains(slow[p.ID], p.seen) {
 				slow[p.ID], topics = append(slow[p.ID], p.seen), append(topics, l.From.Topic)
 			}
 		}
@@ -129,4 +172,18 @@ func (s *Survey) readRedeliveries(ctx context.Context, links []*Link) error {
 			}
 		}
 	})
+}
+
+// markRedelivered gives the usual time again to the stops whose messages have just been retried or replayed.
+func (s *Survey) markRedelivered(ctx context.Context, r *Row, stops []Stop) error {
+	recent := map[string]bool{}
+	err := s.source.Redeliveries(ctx, s.q.NowMicros-r.pace.UsualMicros, s.q.NowMicros, []string{r.From.Topic}, func(copied *trail.Message) {
+		recent[copied.ID] = recent[copied.ID] || r.link.maySend(copied.Owner())
+	})
+	for i := range stops {
+		if stop := &stops[i]; stop.claimsAbsence() && recent[stop.ID] {
+			stop.Reason = Underway
+		}
+	}
+	return err
 }

@@ -35,8 +35,9 @@ type otherForm struct {
 	atMicros int64
 }
 
-// MayHaveChangedForm reports for each value whether it may have reached a later step with a prefix that f does not list.
-func MayHaveChangedForm(ctx context.Context, source IDSource, from trail.FlowStep, f trail.FollowUp, values []Absent) ([]bool, error) {
+// MayHaveChangedForm reports for each value whether it may have reached a later step with a prefix that f does not list. The earlier
+// step's keys since fromMicros explain the later messages that resemble a value, such as those of a replay.
+func MayHaveChangedForm(ctx context.Context, source IDSource, from trail.FlowStep, f trail.FollowUp, fromMicros int64, values []Absent) ([]bool, error) {
 	inDoubt := make([]bool, len(values))
 	if f.ByTrace || len(values) == 0 {
 		return inDoubt, nil
@@ -92,6 +93,7 @@ func MayHaveChangedForm(ctx context.Context, source IDSource, from trail.FlowSte
 			}
 		}
 	}
+	q.FromMicros = min(q.FromMicros, fromMicros-trail.FollowUpLead.Microseconds())
 	err = read(topics[:1], func(m *trail.Message) error {
 		if !from.Has(m) || f.IsNext(m) {
 			return nil
@@ -210,7 +212,7 @@ func (s *Survey) doubtChangedForms(ctx context.Context, l *Link, stops []Stop) e
 			claims, values = append(claims, stop), append(values, Absent{stop.Key, stop.name.hash, stop.StoredMicros})
 		}
 	}
-	inDoubt, err := MayHaveChangedForm(ctx, s.source, l.From, l.FollowUp(), values)
+	inDoubt, err := MayHaveChangedForm(ctx, s.source, l.From, l.FollowUp(), s.q.FromMicros, values)
 	for i, isInDoubt := range inDoubt {
 		if isInDoubt {
 			claims[i].Reason = Unknown

@@ -185,7 +185,7 @@ func TestAFormThatNoLinkListsRaisesDoubt(t *testing.T) {
 		}
 		f := trail.FollowUp{In: []trail.FlowStep{{Topic: "b"}}, Fields: strings.Fields(c.field), NextFields: strings.Fields(c.field)}
 		v := f.Expected(&w.messages[0], testHasher)[0]
-		got, err := MayHaveChangedForm(t.Context(), w, trail.FlowStep{Topic: "a"}, f, []Absent{{v.Key, v.Hash, begin}})
+		got, err := MayHaveChangedForm(t.Context(), w, trail.FlowStep{Topic: "a"}, f, begin, []Absent{{v.Key, v.Hash, begin}})
 		if err != nil || got[0] != c.want {
 			t.Errorf("%q and %q: got %v, want %v (%v)", c.earlier, c.later, got, c.want, err)
 		}
@@ -237,5 +237,23 @@ func TestAnEarlierReleaseFollowsNothingOnALinkWithChanges(t *testing.T) {
 	}
 	if !strings.Contains(earlier.KeyPrefix, " ") || current.KeyPrefix != "" || !slices.Equal(current.Changes, l.Changes) {
 		t.Errorf("got %+v and %+v", earlier, current)
+	}
+}
+
+// A replay has repaired keys that are hours older than those that are still lost, and many of them end in the same digits.
+func TestRepairedKeysAreNoOtherForms(t *testing.T) {
+	w := newWorld()
+	var absent []Absent
+	for i := range 1200 {
+		at, key := int64(i)*12*second, fmt.Sprintf("order-%x", w.Uint32())
+		if w.send("a", at, key); i < 600 {
+			w.send("b", 14690*second, key)
+		} else if i >= 900 {
+			absent = append(absent, Absent{Key: key, StoredMicros: begin + at})
+		}
+	}
+	f := trail.FollowUp{In: []trail.FlowStep{{Topic: "b"}}}
+	if doubts, err := MayHaveChangedForm(t.Context(), w, trail.FlowStep{Topic: "a"}, f, begin, absent); err != nil || slices.Contains(doubts, true) {
+		t.Errorf("some lost keys are in doubt: %v", err)
 	}
 }

@@ -7,37 +7,54 @@ type Repair struct {
 	// Period has the messages to replay. It is empty if no replay is advised.
 	Period
 	Keys int // that were consumed without a follow-up
-	// Earlier counts those of them that are left out, because they stopped while the step worked as usual.
-	Earlier int
-	// The remaining fields count the keys in the period whose replay may do harm.
-	Held    int    // they may be waiting inside the application
-	Blocked int    // they have not reached another step either
-	Awaits  string // one such step
+	// Usual counts those of them that are left out, because they stopped while the step worked as usual.
+	Usual int
+	// The remaining fields say why a replay of the period may do harm.
+	MayBeFiltered bool   // some of its keys may have stopped on purpose
+	Held          int    // keys that may be waiting inside the application
+	Blocked       int    // keys that have not reached another step either
+	Awaits        string // one such step
 }
 
-// Repair returns the advice for a list of stopped keys.
+// Repair returns the advice for a list of stopped keys, which must be in order.
 func (h *History) Repair(stops []Stop) (r Repair) {
-	for i := range stops {
-		stop := &stops[i]
-		if !stop.claimsAbsence() {
-			continue
+	absent := slices.DeleteFunc(slices.Clone(stops), func(stop Stop) bool { return !stop.claimsAbsence() })
+	r.Keys, r.MayBeFiltered = len(absent), h.Habit == Unsettled
+	hasDeadLetters := slices.ContainsFunc(stops, func(stop Stop) bool { return stop.Reason == Dead })
+	switch {
+	case h.Habit == PassesSome:
+		absent = nil
+	case h.Broken.FromMicros == 0:
+		r.MayBeFiltered = r.MayBeFiltered || h.areScattered(absent)
+	default:
+		during := slices.DeleteFunc(slices.Clone(absent), func(stop Stop) bool { return !h.Broken.has(stop.StoredMicros) })
+		// The sample does not know why its keys are missing, and dead letters are no sign of a filter.
+		if len(absent)-len(during) >= minRecurring || h.missesWhenWorking && !hasDeadLetters {
+			absent, r.MayBeFiltered = during, true
 		}
-		r.Keys++
-		if h.Habit == PassesSome || stop.StoredMicros < h.BrokenFromMicros {
-			r.Earlier++
-			continue
-		}
-		if r.FromMicros == 0 {
-			r.FromMicros = stop.StoredMicros
-		}
-		r.ToMicros = stop.StoredMicros + 1
-		r.Held += order(h.MayBeHeld(stop.place.Broker, stop.place.QueueID, stop.StoredMicros))
 	}
-	blocked := slices.DeleteFunc(slices.Clone(stops), func(stop Stop) bool {
-		return stop.Reason != Blocked || stop.StoredMicros < r.FromMicros || stop.StoredMicros >= r.ToMicros
-	})
-	if r.Blocked = len(blocked); r.Blocked > 0 {
-		r.Awaits = blocked[0].Awaits
+	if r.Usual = r.Keys - len(absent); len(absent) == 0 {
+		return r
+	}
+	r.Period = Period{absent[0].StoredMicros, absent[len(absent)-1].StoredMicros + 1}
+	for i := range absent {
+		r.Held += order(h.MayBeHeld(absent[i].StoredMicros))
+	}
+	for i := range stops {
+		if stop := &stops[i]; stop.Reason == Blocked && r.has(stop.StoredMicros) {
+			r.Blocked, r.Awaits = r.Blocked+1, stop.Awaits
+		}
 	}
 	return r
 }
+
+// areScattered reports whether some stops lie far apart among keys that have arrived, as those of a rare filter do.
+func (h *History) areScattered(stops []Stop) bool {
+	if len(stops) < minRecurring {
+		return false
+	}
+	keys := h.keysPerMicro * float64(stops[len(stops)-1].StoredMicros-stops[0].StoredMicros)
+	return float64(len(stops)) < minLoss*keys
+}
+
+func (p Period) has(micros int64) bool { return p.FromMicros <= micros && micros < p.ToMicros }

@@ -51,6 +51,11 @@ func (w *world) findings(t *testing.T) string {
 	return strings.Join(all, "; ")
 }
 
+// redeliver retries or replays the last message to the group g.
+func (w *world) redeliver(at int64) {
+	w.copies = append(w.copies, trail.Message{ID: w.messages[len(w.messages)-1].ID, Topic: trail.RetryPrefix + "g", AppendedMicros: begin + at})
+}
+
 // A pool handles one key after another, and sends to step b. It loses none, but those that it has not got to by now are absent.
 type pool struct {
 	*world
@@ -107,7 +112,7 @@ func TestALossIsNotHiddenByLateKeys(t *testing.T) {
 		"keys that a replay has repaired": func(w *world, _ *pool, i int, _ int64, key string) bool {
 			isReplayed := i >= 100 && i < 150
 			if isReplayed {
-				w.copies = append(w.copies, trail.Message{ID: w.messages[len(w.messages)-1].ID, Topic: trail.RetryPrefix + "g"})
+				w.redeliver(590 * second)
 				w.send("b", 590*second+int64(i)*ms, key)
 			}
 			return isReplayed
@@ -131,49 +136,111 @@ func TestALossIsNotHiddenByLateKeys(t *testing.T) {
 	}
 }
 
+// Most keys that have arrived were very slow, but the step no longer is.
+func TestPastDelaysDoNotHideALoss(t *testing.T) {
+	for _, cause := range []string{"a replay", "a backlog"} {
+		w := newWorld()
+		w.now = begin + 3600*second
+		for i := range 1200 {
+			at, key := int64(i)*3*second, fmt.Sprintf("order-%x", w.Uint32())
+			w.send("a", at, key, "g@sender of b")
+			switch isSlow := i >= 100 && i < 800; {
+			case isSlow && cause == "a replay":
+				w.redeliver(3580 * second)
+				w.send("b", 3580*second+int64(i)*ms, key)
+			case isSlow:
+				w.send("b", 2400*second+int64(i)*ms, key)
+			case i < 900 || i >= 1100 || i%2 == 0:
+				w.send("b", at+w.about(20*ms), key)
+			}
+		}
+		if got := w.findings(t); !strings.HasPrefix(got, "step-stopped b 100 ") {
+			t.Errorf("after %s, got %q", cause, got)
+		}
+	}
+}
+
+func TestAPeriodicBatchIsNotLate(t *testing.T) {
+	w := newWorld()
+	w.now = begin + 3500*second
+	for i := range 3500 {
+		at, key := int64(i)*second, fmt.Sprintf("order-%x", w.Uint32())
+		if w.send("a", at, key, "g@sender of b"); i < 3000 {
+			w.send("b", int64(i/600+1)*600*second+int64(i)*ms, key)
+		}
+	}
+	if reasons, _, _ := w.list(t, "a", "b"); reasons[Underway] != 500 || w.findings(t) != "" {
+		t.Errorf("got %v and the findings %q", reasons, w.findings(t))
+	}
+}
+
+func TestAKeyThatWasJustRetriedIsUnderway(t *testing.T) {
+	w := newWorld()
+	w.each(100, func(i int, at int64, key string) {
+		if w.send("a", at, key, "g@sender of b"); i == 50 {
+			w.redeliver(598 * second)
+		} else {
+			w.send("b", at+w.about(20*ms), key)
+		}
+	})
+	if reasons, _, _ := w.list(t, "a", "b"); len(reasons) != 1 || reasons[Underway] != 1 {
+		t.Errorf("got %v", reasons)
+	}
+}
+
 func TestKeysThatNothingHasOvertakenMayBeHeld(t *testing.T) {
-	for name, isHeld := range map[string]func(i int) bool{
-		"all instances":     func(i int) bool { return i >= 400 },
-		"one of two queues": func(i int) bool { return i >= 300 && i%2 == 0 },
+	for _, c := range []struct {
+		name     string
+		senderOf func(i int) int // the instance that passes a key on, or 0
+		held     int
+		advice   string
+	}{
+		{"the only instance is stuck", func(i int) int { return order(i < 400) }, 100, "step-check-held"},
+		{"one of two is stuck", func(i int) int { return (1 + i%2) * order(i < 300 || i%2 == 1) }, 100, "step-check-held"},
+		{"a new instance drops half", func(i int) int { return (1 + order(i >= 300)) * order(i < 300 || i%2 == 1) }, 0, "step-repair"},
+		{"a restart has ended the loss", func(i int) int { return (1 + order(i >= 400)) * order(i < 300 || i >= 400) }, 0, "step-repair"},
 	} {
 		w := newWorld()
 		w.each(500, func(i int, at int64, key string) {
-			w.send("a", at, key, "g@sender of b")
-			if isHeld(i) {
-				w.messages[len(w.messages)-1].QueueID = 1
-			} else {
+			w.send("a", at, key, "g")
+			if instance := c.senderOf(i); instance > 0 {
 				w.send("b", at+w.about(20*ms), key)
+				w.messages[len(w.messages)-1].ProducerClient = fmt.Sprint("instance ", instance)
 			}
 		})
-		if _, _, repair := w.list(t, "a", "b"); repair.Held != 100 || w.findings(t) != "step-stopped b 100 step-check-held" {
-			t.Errorf("%s: got %+v and the findings %q", name, repair, w.findings(t))
+		if _, _, repair := w.list(t, "a", "b"); repair.Held != c.held || w.findings(t) != "step-stopped b 100 "+c.advice {
+			t.Errorf("%s: got %+v and the findings %q", c.name, repair, w.findings(t))
 		}
 	}
 }
 
 func TestTheUsualShareIsNotRepaired(t *testing.T) {
 	for _, c := range []struct {
-		name     string
-		arrives  func(i int) bool
-		habit    Habit
-		replayed int
+		name          string
+		keys          int
+		arrives       func(i int) bool
+		habit         Habit
+		replayed      int
+		mayBeFiltered bool
 	}{
-		{"a filter", func(i int) bool { return i%5 == 4 }, PassesSome, 0},
-		{"a rare filter", func(i int) bool { return i%40 != 0 }, PassesSome, 0},
-		{"a single loss", func(i int) bool { return i != 250 }, PassesAll, 1},
-		{"a rare filter, and then a fault", func(i int) bool { return i%50 != 0 && (i < 400 || i >= 450) }, PassesAll, 51},
-		{"two faults", func(i int) bool { return (i < 100 || i >= 120) && (i < 300 || i >= 400) }, PassesAll, 120},
-		{"a filter, and then a fault", func(i int) bool { return i%2 == 1 && (i < 300 || i >= 400) }, Unsettled, 300},
+		{"a filter", 500, func(i int) bool { return i%5 == 4 }, PassesSome, 0, false},
+		{"a rare filter", 500, func(i int) bool { return i%40 != 0 }, PassesSome, 0, false},
+		{"a very rare filter", 400, func(i int) bool { return i%50 != 7 }, PassesAll, 8, true},
+		{"a single loss", 500, func(i int) bool { return i != 250 }, PassesAll, 1, false},
+		{"a rare filter and a fault", 3000, func(i int) bool { return i%50 != 7 && (i < 500 || i >= 530) }, PassesAll, 30, true},
+		{"two faults", 500, func(i int) bool { return (i < 100 || i >= 120) && (i < 300 || i >= 400) }, PassesAll, 120, false},
+		{"a filter and a fault", 500, func(i int) bool { return i%2 == 1 && (i < 300 || i >= 400) }, Unsettled, 300, true},
+		{"an outage among few keys", 40, func(i int) bool { return i < 14 || i >= 26 }, Unsettled, 12, true},
 	} {
 		withAndWithoutKeys(t, func(t *testing.T, w *world) {
-			w.each(500, func(i int, at int64, key string) {
+			w.each(c.keys, func(i int, at int64, key string) {
 				if w.send("a", at, key, "g@sender of b"); c.arrives(i) {
 					w.send("b", at+w.about(20*ms), key)
 				}
 			})
 			_, h, repair := w.list(t, "a", "b")
 			r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]
-			if h.Habit != c.habit || repair.Keys-repair.Earlier != c.replayed || r.Steady != (c.habit == PassesSome) {
+			if h.Habit != c.habit || repair.Keys-repair.Usual != c.replayed || repair.MayBeFiltered != c.mayBeFiltered || r.Steady != (c.habit == PassesSome) {
 				t.Errorf("%s: got habit %d, %+v, steady: %v", c.name, h.Habit, repair, r.Steady)
 			}
 		})

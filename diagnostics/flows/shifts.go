@@ -98,5 +98,23 @@ func shareArrived(all []passage) float64 {
 // isSteady reports whether the same share of keys has gone missing throughout, as it does at a step that filters.
 func isSteady(all []passage) bool {
 	isMixed := func(half []passage) bool { return 0 < shareArrived(half) && shareArrived(half) < 1 }
-	return countOf(all, passage.isMissing) >= minKeys && isMixed(all[:len(all)/2]) && isMixed(all[len(all)/2:]) && len(phasesOf(all)) == 1
+	if countOf(all, passage.isMissing) < minKeys || !isMixed(all[:len(all)/2]) || !isMixed(all[len(all)/2:]) {
+		return false
+	}
+	// Among few keys, an outage is too short for a shift, but its keys are missing in a row.
+	const minChance = 0.001
+	chanceOfRun := float64(len(all)) * math.Pow(1-shareArrived(all), float64(longestMissingRun(all)))
+	return chanceOfRun >= minChance && len(phasesOf(all)) == 1
+}
+
+func longestMissingRun(all []passage) (longest int) {
+	run := 0
+	for _, p := range all {
+		run++
+		if !p.isMissing() {
+			run = 0
+		}
+		longest = max(longest, run)
+	}
+	return longest
 }

@@ -132,6 +132,9 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 			stop.Reason = Unknown
 		}
 	}
+	if err := s.markRedelivered(ctx, r, stops); err != nil {
+		return nil, coverage, err
+	}
 	stops, err := s.confirm(ctx, l, stops)
 	if err != nil || len(stops) == 0 {
 		return nil, coverage, err

@@ -32,7 +32,7 @@ type Watcher struct {
 
 // A WatchedLink is a link as a Watcher has last seen it.
 type WatchedLink struct {
-	Link *Link `json:"link"`
+	Link *Link `json:"link"` // with only those predecessors without which keys do not arrive
 	Pace
 	Share    float64 `json:"share"`    // as in Row
 	Reliable bool    `json:"reliable"` // nearly every key has arrived, at least for a while
@@ -101,7 +101,12 @@ func (s *Survey) suspects(known []Breakage) []Breakage {
 func (s *Survey) watchedLinks(broken []Breakage) (all []WatchedLink) {
 	for _, b := range s.suspects(broken) {
 		r := s.RowOf(b.Link)
-		all = append(all, WatchedLink{Link: b.Link, Pace: s.measure(b.Link).Pace, Share: r.Share, Reliable: r.IsReliable() || b.SinceMicros > 0})
+		l := new(*b.Link)
+		l.Predecessors = nil
+		for _, other := range s.prerequisites(b.Link) {
+			l.Predecessors = append(l.Predecessors, other.To)
+		}
+		all = append(all, WatchedLink{Link: l, Pace: s.measure(b.Link).Pace, Share: r.Share, Reliable: r.IsReliable() || b.SinceMicros > 0})
 	}
 	return all[:min(len(all), maxWatched)]
 }

@@ -305,7 +305,7 @@ func (p *Plan) warn(g *inspect.Group) {
 	if h, now := p.history, time.Now().UnixMicro(); h != nil {
 		stopped := slices.DeleteFunc(slices.Clone(p.Messages), func(m trail.Message) bool { return h.IsUnderway(m.AppendedMicros, now) })
 		add(WarnStillStopping, len(stopped) > 0 && now-stopped[len(stopped)-1].AppendedMicros < 2*trail.UsualLag.Microseconds())
-		add(WarnMayBeHeld, slices.ContainsFunc(stopped, func(m trail.Message) bool { return h.MayBeHeld(m.Broker, m.QueueID, m.AppendedMicros) }))
+		add(WarnMayBeHeld, slices.ContainsFunc(stopped, func(m trail.Message) bool { return h.MayBeHeld(m.AppendedMicros) }))
 		add(WarnUsualShare, h.Habit != flows.PassesAll)
 	}
 	add(WarnOffline, !g.Online)

@@ -25,6 +25,8 @@ type recheck struct {
 	history *flows.History
 	stopped map[string]bool // the IDs of the messages whose keys are still missing; nil for all
 	at      time.Time
+	// incomplete reports that some keys count as arrived only because they may have.
+	incomplete bool
 }
 
 // outcome returns why a message must not be delivered, or "". A nil recheck allows every message.
@@ -77,6 +79,7 @@ func (s *Sources) recheck(ctx context.Context, j *Job, h *flows.History, message
 	for i := range found.Messages {
 		c.stopped[found.Messages[i].ID] = true
 	}
+	c.incomplete = found.Incomplete
 	return c, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -91,13 +92,21 @@ func TestAReplayWaitsForKeysThatAreUnderway(t *testing.T) {
 	})
 }
 
-func TestAReplayStopsUnlessItsFirstKeyArrives(t *testing.T) {
+func TestAReplayStopsUnlessAFirstKeyArrives(t *testing.T) {
 	for isFaulty, want := range map[bool]string{false: "done 90", true: "stopped trial-stopped 1"} {
 		synctest.Test(t, func(t *testing.T) {
 			f := &flow{cluster: newCluster(100), isFaulty: isFaulty}
 			f.trial = "acknowledged"
 			f.start(t, Trying, 100)
-			f.after(t, time.Minute, want)
+			f.after(t, 10*time.Minute, want)
 		})
+	}
+}
+
+func TestAStepThatFiltersGetsMoreTrials(t *testing.T) {
+	for share, want := range map[float64]int64{0.96: 1, 0.8: 2, 0.5: 5, 0.01: maxTrials} {
+		if got := trialsFor(&flows.History{Habit: flows.Unsettled, Share: share}); got != want {
+			t.Errorf("with a share of %v, got %d, want %d", share, got, want)
+		}
 	}
 }

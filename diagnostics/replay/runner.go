@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -164,6 +165,7 @@ func (w *work) sendNext(ctx context.Context, n int, dryRun bool) ([]string, erro
 	if err != nil {
 		return nil, err
 	}
+	w.job.Incomplete = w.job.Incomplete || c != nil && c.incomplete
 	next := w.remaining[:n]
 	if i := slices.IndexFunc(next, func(m trail.Message) bool { return c.outcome(&m) == Underway }); i >= 0 {
 		next = next[:i]
@@ -239,14 +241,32 @@ func (w *work) awaitTrialKey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	mayBeFiltered := h.Habit != flows.PassesAll
 	switch {
-	case !c.stopped[w.job.TrialID] || mayBeFiltered:
+	case !c.stopped[w.job.TrialID]:
 		return w.save(ctx, func(j *Job) { j.State = Running })
 	case h.IsUnderway(w.trialConsumed.UnixMicro(), c.at.UnixMicro()):
 		return nil
+	case w.job.Counts.Replayed < trialsFor(h) && len(w.remaining) > 0:
+		w.job.TrialID, w.trialConsumed = "", time.Time{}
+		return w.save(ctx, func(*Job) {})
 	}
 	return w.end(ctx, Stopped, CauseTrialStopped, "")
+}
+
+// maxTrials limits the messages that are delivered before any of their keys has arrived.
+const maxTrials = 10
+
+// trialsFor returns how many keys must fail to arrive before that is unlikely to be the step's usual filtering.
+func trialsFor(h *flows.History) int64 {
+	const chance = 0.05
+	if h.Habit == flows.PassesAll {
+		return 1
+	}
+	trials := int64(1)
+	for trials < maxTrials && math.Pow(1-h.Share, float64(trials)) > chance {
+		trials++
+	}
+	return trials
 }
 
 // trialResult reports whether the group has consumed the copy that a job stored, and whether it has failed on it.

@@ -44,7 +44,7 @@ func (a *absences) add(m *trail.Message, keyPrefix string) {
 
 // inDoubt returns the IDs of the messages whose values may have arrived with a prefix that f does not list.
 func (a *absences) inDoubt(ctx context.Context, source flows.IDSource, sel *Selection, f trail.FollowUp) (map[string]bool, error) {
-	doubts, err := flows.MayHaveChangedForm(ctx, source, trail.FlowStep{Topic: sel.Topic, Tag: sel.Tag}, f, a.values)
+	doubts, err := flows.MayHaveChangedForm(ctx, source, trail.FlowStep{Topic: sel.Topic, Tag: sel.Tag}, f, sel.FromMicros, a.values)
 	ids := map[string]bool{}
 	for i, isInDoubt := range doubts {
 		if isInDoubt {

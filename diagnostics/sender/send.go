@@ -93,7 +93,6 @@ const (
 	hasSpan                          // see Delivery.HasSpan
 	sharesTrace                      // see Delivery.SharesTrace
 	isClient                         // the producer has the consumer's client ID
-	inProcess                        // it runs in the consumer's process
 	onHost                           // it runs on the consumer's host, and may be its process
 	notApart                         // it is not known to run in another process
 	isNamed                          // its group is named after the consumer group, and is not the earlier producer's too
@@ -123,7 +122,6 @@ func signsOf(s *Send, d *Delivery, producers Producers) (all signs) {
 	add(hasSpan, d.HasSpan)
 	add(sharesTrace, d.SharesTrace)
 	add(isClient, toConsumer == sameClient)
-	add(inProcess, toConsumer >= sameProcess)
 	add(onHost, toConsumer >= sameHost)
 	add(notApart, toConsumer != apart)
 	add(isNamed, !sharesGroup && namedAlike(d.Group, p.Group))

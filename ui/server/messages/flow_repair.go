@@ -25,21 +25,21 @@ func advise(c *call.Call, found *Stopped, isGroupNamed bool, list *api.StoppedKe
 		note("advice-blocked", "awaits", found.All[i].Awaits, "from", r.From.String())
 	}
 	switch {
-	case repair.Earlier == 0:
+	case repair.Usual == 0:
 	case h.Habit == flows.PassesSome:
 		note("advice-usual", "share", h.Share, "since", h.FromMicros)
 	default:
-		note("advice-earlier", "keys", repair.Earlier, "at", h.BrokenFromMicros, "share", h.Share)
+		note("advice-outside", "keys", repair.Usual)
 	}
-	if repair.Keys == repair.Earlier {
+	if repair.Keys == repair.Usual {
 		return
 	}
 	settled := len(list.Notes)
 	if repair.Held > 0 {
 		note("doubt-held", "keys", repair.Held)
 	}
-	if h.Habit == flows.Unsettled {
-		note("doubt-unsettled", "share", h.Share)
+	if repair.MayBeFiltered {
+		note("doubt-filtered")
 	}
 	if repair.Blocked > 0 {
 		note("doubt-blocked", "keys", repair.Blocked, "awaits", repair.Awaits)
