@@ -93,7 +93,7 @@ func fixedWords(line string) (words []string) {
 			tokens[0] = "0"
 		}
 		if inChinese(tokens) {
-			words = append(words, withoutChineseNames(chineseWords(tokens)))
+			words = append(words, withoutChineseNames(chineseWords(tokens), line))
 		} else {
 			words = append(words, spacedWords(tokens, previous == "" || isReason)...)
 		}
