@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // An alert keeps firing after its problem has ended: a measure over a window stays high until the window has passed, and a resolution
-// waits for a relapse. This file finds that end, so that the alert's text can be in the past tense.
+// waits for a relapse. This file finds that end, so that the alert's text can be in the past tense. A pause is not an end, because
+// traffic can be sparse or come in bursts. Without evidence of an end, the alert is quiet, and says only when the problem was last seen.
 
 // currentWindow is the period that counts as the present.
 const currentWindow = inspect.DeadCurrent
@@ -18,35 +21,97 @@ const currentWindow = inspect.DeadCurrent
 type present struct {
 	value float64 // the measure over currentWindow
 	last  int64   // when the last event that it counts was seen, in Unix ms; 0 if the measure has no window, or that is unknown
+	tries float64 // for a share, the number of attempts within currentWindow
+	// drained is set if the measure is the growth of a backlog, and much of that backlog has been consumed.
+	drained bool
 }
 
-// easedFactor is how far a rate or a share must have fallen below its mean over the window. A smaller drop can be chance.
-const easedFactor = 4
+const (
+	// easedFactor is how far a rate or a share must have fallen below its mean over the window. A smaller drop can be chance.
+	easedFactor = 4
+	// Successful attempts are evidence only if at least minExpected of them would have failed at the alert's share.
+	minExpected = 5
+	// A problem has ended after a silence of this many times its longest gap, with and without successes in that time.
+	gapsWithSuccesses, gapsInSilence = 2, 4
+	// minSilence is longer than the pauses of a job that runs every five minutes, whose first burst shows no such gap.
+	minSilence = 6 * time.Minute
+)
+
+// A rhythm is what the evaluations have shown of the timing of an alert's events. It is not stored.
+type rhythm struct {
+	longestGap   int64 // between two events, in ms; 0 until there have been two
+	successSince int64 // the first evaluation after the last event that saw enough successes, in Unix ms; 0 if none has
+}
 
 // followPresent updates the end of the alert's problem, after its value has been updated.
 func (a *Alarm) followPresent(p present) {
+	a.Ended, a.Quiet, a.Stale = 0, false, false
+	if p.last == 0 {
+		a.LastEvent = 0
+		return
+	}
 	isCount := a.Unit() == rules.UnitMessages || a.Unit() == rules.UnitRows
 	eased := p.value == 0 || !isCount && p.value <= min(a.Threshold, a.Value/easedFactor)
 	if !eased || isCount || a.LastEvent == 0 { // the stragglers after a burst do not move its end
+		if a.LastEvent != 0 {
+			a.rhythm.longestGap = max(a.rhythm.longestGap, p.last-a.LastEvent)
+		}
 		a.LastEvent = p.last
 	}
-	a.Ended, a.Stale = 0, false
-	if eased && p.last != 0 {
+	if !eased {
+		a.rhythm.successSince = 0
+		return
+	}
+	if p.drained || p.tries*a.Value >= minExpected {
+		a.rhythm.successSince = cmp.Or(a.rhythm.successSince, a.Seen)
+	}
+	a.judgeSilence(a.Seen)
+}
+
+// judgeSilence marks the problem as ended if the time since its last event is evidence of that, and as quiet otherwise.
+func (a *Alarm) judgeSilence(at int64) {
+	r, silence := a.rhythm, at-a.LastEvent
+	// A delivery that has failed is counted only when it is retried, so an apparent success must stand for a while.
+	hasSuccesses := r.successSince != 0 && at-r.successSince >= currentWindow.Milliseconds()
+	hasRecovered := hasSuccesses && silence > gapsWithSuccesses*r.longestGap
+	isLongSilent := r.longestGap > 0 && silence > max(gapsInSilence*r.longestGap, minSilence.Milliseconds())
+	a.Quiet = !hasRecovered && !isLongSilent
+	if !a.Quiet {
 		a.Ended = a.LastEvent
 	}
 }
 
-// followAbsence handles a firing alert whose condition did not match at an evaluation, either because it has ended or because
-// data is missing.
+// followAbsence handles a firing alert whose condition did not match at an evaluation, because it has ended, its events have left
+// the window, or data is missing.
 func (a *Alarm) followAbsence(at int64) {
 	a.Stale = a.Kept == at
-	if !a.Stale {
-		a.Ended = cmp.Or(a.Ended, a.LastEvent, a.Seen)
+	switch {
+	case a.Stale || a.Ended != 0:
+	case a.findingSaysLastSeen():
+	case a.LastEvent != 0:
+		a.judgeSilence(at)
+	case a.User != nil && countsEvents(&a.User.Rule):
+		a.LastEvent, a.Quiet = a.Seen, true
+	default: // the alert is about a state, which has changed
+		a.Ended = a.Seen
 	}
 }
 
-// HasEnded reports whether the problem of an alert that has not resolved yet is over.
+// findingSaysLastSeen reports whether the finding behind the alert counts events, and already says when the last one occurred.
+func (a *Alarm) findingSaysLastSeen() bool {
+	return a.Episode != nil && a.Episode.Values[findings.LastAt] != "" || a.User != nil && a.User.Values[findings.LastAt] != ""
+}
+
+// countsEvents reports whether a user's rule stops matching when traffic pauses, even if the fault remains.
+func countsEvents(r *policy.Rule) bool {
+	return r.Signal == policy.SignalFailures || r.Signal == policy.SignalDeadLetters || r.Event != ""
+}
+
+// HasEnded reports whether the problem of an alert that has not resolved yet is known to be over.
 func (a *Alarm) HasEnded() bool { return a.State != Resolved && a.Ended != 0 }
+
+// IsPast reports whether an alert that has not resolved yet is worded in the past tense, because its problem has ended or is quiet.
+func (a *Alarm) IsPast() bool { return a.State != Resolved && (a.Ended != 0 || a.Quiet) }
 
 // A rise is the growth of a counter between two evaluations.
 type rise struct {
@@ -82,6 +147,7 @@ func (s *series) addRise(r rise) {
 // shareOf returns p as a share of all.
 func (p present) shareOf(all present) present {
 	p.value /= max(all.value, 1)
+	p.tries = all.value
 	return p
 }
 
@@ -98,7 +164,7 @@ func (t *Trends) presentSlope(name string, slope float64) present {
 		}
 	}
 	if s.points[len(s.points)-1].value <= peak.value/2 {
-		slope = 0
+		return present{last: peak.at.UnixMilli(), drained: true}
 	}
 	return present{value: slope, last: peak.at.UnixMilli()}
 }

@@ -1,13 +1,16 @@
 package engine
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // TestAnEndedProblemIsInThePast runs a fault from 60 s to 180 s, with a straggler each minute afterward.
@@ -37,7 +40,7 @@ func TestAnEndedProblemIsInThePast(t *testing.T) {
 		settings := slices.DeleteFunc(Defaults(), func(s Setting) bool { return s.Rule != rule })
 		settings[0].Hold = time.Minute
 		book, trends, ongoing := NewBook(settings, 5*time.Minute, nil), NewTrends(), Alarm{}
-		for seconds := 0; seconds <= until+130; seconds += 10 {
+		for seconds := 0; seconds <= until+390; seconds += 10 {
 			s := healthy(seconds)
 			fault(s, seconds)
 			book.Step(s.At, Evaluate(s, trends, settings))
@@ -51,14 +54,87 @@ func TestAnEndedProblemIsInThePast(t *testing.T) {
 				}
 				continue
 			}
-			if end := time.UnixMilli(a.Ended).Sub(start); a.State != Firing || (end-until*time.Second).Abs() > evalInterval {
+			if a.State == Resolved && seconds >= until+300 {
+				break
+			}
+			// Only the shares have successes to show, and the disk a new state. The others need a long silence.
+			wait := map[string]int{"many-dead-letters": 370, "clients-refused": 370, "disk-nearly-full": 10}[rule]
+			if want := seconds >= until+cmp.Or(wait, 40); a.HasEnded() != want || a.Quiet == want {
+				t.Errorf("%s at %d s: ended %v, quiet %v", rule, seconds, a.HasEnded(), a.Quiet)
+			}
+			last := cmp.Or(a.Ended, a.LastEvent)
+			if end := time.UnixMilli(last).Sub(start); a.State != Firing || (end-until*time.Second).Abs() > evalInterval {
 				t.Errorf("%s is %s at %d s, and ended at %v", rule, a.State, seconds, end)
 			}
 			summary := a.Summary(l)
-			if a.Title(l) == ongoing.Title(l) || a.FirstStep(l) == ongoing.FirstStep(l) || !strings.Contains(summary, l.Time(a.Ended*1000)) ||
+			if a.Title(l) == ongoing.Title(l) || a.FirstStep(l) == ongoing.FirstStep(l) || !strings.Contains(summary, l.Time(last*1000)) ||
 				strings.Contains(summary, " is ") || strings.Contains(summary, " are ") {
 				t.Errorf("%s at %d s: %s. %s. %s", rule, seconds, a.Title(l), summary, a.FirstStep(l))
 			}
+		}
+	}
+}
+
+// TestAPauseIsNotAnEnd runs faults that never end, and whose traffic comes in bursts. Other sends succeed all the time.
+func TestAPauseIsNotAnEnd(t *testing.T) {
+	for _, c := range []struct {
+		rule         string
+		period, size int // the seconds between two bursts, and the events in each
+	}{
+		{"many-dead-letters", 60, 3000}, {"many-dead-letters", 300, 3000}, {"many-dead-letters", 420, 3000},
+		{"dead-letters", 60, 3000}, {"dead-letters", 600, 1}, {"sends-fail", 60, 3000}, {"clients-refused", 120, 30000},
+	} {
+		events := func(seconds int) int64 { return int64(max(0, seconds) / c.period * c.size) }
+		settings := slices.DeleteFunc(Defaults(), func(s Setting) bool { return s.Rule != c.rule })
+		settings[0].Hold = min(settings[0].Hold, 3*time.Minute)
+		book, trends, quiet := NewBook(settings, 5*time.Minute, nil), NewTrends(), 0
+		for seconds := 0; seconds <= 1800; seconds += 10 {
+			s, newest := healthy(seconds), start.UnixMilli()+int64(seconds/c.period*c.period)*1000
+			within := func(d time.Duration) int64 { return events(seconds) - events(seconds-int(d.Seconds())) }
+			s.Groups[0].Dead = []inspect.Dead{{Total: events(seconds), Recent: within(inspect.DeadRecent), Latest: within(inspect.DeadLatest),
+				Current: within(inspect.DeadCurrent), NewestAt: newest, Windowed: true}}
+			s.Nodes[0].Sends.Failed, s.Nodes[0].Closed = uint64(events(seconds)), events(seconds)
+			book.Step(s.At, Evaluate(s, trends, settings))
+			for _, a := range book.all() {
+				if a.State != Firing {
+					continue
+				}
+				l, isPause := catalog.Locale{}, seconds%c.period >= int(currentWindow.Seconds())
+				if a.HasEnded() || a.Quiet != isPause || a.LastEvent != newest {
+					t.Fatalf("%v at %d s: %+v", c, seconds, a)
+				}
+				if !isPause {
+					continue
+				}
+				quiet++
+				text := a.Title(l) + a.Summary(l) + a.FirstStep(l)
+				if !strings.Contains(text, l.Time(newest*1000)) || strings.Contains(text, "stop") || strings.Contains(text, " are ") {
+					t.Fatalf("%v at %d s: %s", c, seconds, text)
+				}
+			}
+		}
+		if quiet == 0 {
+			t.Errorf("%v was never quiet", c)
+		}
+	}
+}
+
+func TestEventsThatLeaveTheWindowHaveNotEnded(t *testing.T) {
+	lastSeen := map[string]string{findings.LastAt: "1"}
+	for name, c := range map[string]struct {
+		alarm Alarm
+		ended bool
+	}{
+		"a finding about events":  {Alarm{Episode: &Episode{Values: lastSeen}}, false},
+		"a finding about a state": {Alarm{Episode: &Episode{}}, true},
+		"a user's failure share":  {Alarm{User: &UserRule{Rule: policy.Rule{Signal: "failure-share"}}}, false},
+		"a user's backlog":        {Alarm{User: &UserRule{Rule: policy.Rule{Signal: "backlog"}}}, true},
+	} {
+		a := c.alarm
+		a.State, a.Seen = Firing, start.UnixMilli()
+		a.followAbsence(a.Seen + 60_000)
+		if a.HasEnded() != c.ended {
+			t.Errorf("%s: ended is %v", name, a.HasEnded())
 		}
 	}
 }

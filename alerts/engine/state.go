@@ -54,10 +54,12 @@ type Alarm struct {
 	Unrouted     bool              `json:"-"`            // in a View: it is firing, and no receiver's route matches it
 	Frozen       *Frozen           `json:"frozen"`       // evidence; null before it fires, and in lists
 	History      []Moment          `json:"history"`      // events of the alert, oldest first; empty in lists
-	// When the problem ended, Unix ms; absent while it lasts. The alert fires for longer, until its rule's window has passed without a relapse.
+	// When the problem ended, Unix ms; absent unless that is known. The alert fires for longer, until its rule's window has passed without a relapse.
 	Ended int64 `json:"endedAt,omitempty"`
 	// For a rule that measures over a window, about when the last event of the problem occurred, Unix ms.
 	LastEvent int64 `json:"lastEventAt,omitempty"`
+	// Whether the problem has not been seen since lastEventAt, although nothing shows that it has ended.
+	Quiet bool `json:"quiet,omitempty"`
 	// Whether the data is missing that would show if the condition still holds.
 	Stale bool `json:"stale,omitempty"`
 	// Last state that each receiver accepted; empty if the first notification is outstanding.
@@ -89,6 +91,8 @@ type Alarm struct {
 	raisedTo     rules.Severity // in a View: see ProblemSeverity
 	cleared      bool           // its problem has ended, but it has not resolved yet
 	recheckUntil int64          // see awaitsRecheck; Unix ms
+
+	rhythm rhythm
 }
 
 // topics returns the alert's topic or, if it has none, the topics in which its consumer group had a backlog when it fired.

@@ -17,14 +17,18 @@ import (
 
 // Title names the problem in a few words.
 func (a *Alarm) Title(l catalog.Locale) string {
-	if !a.HasEnded() {
+	if !a.IsPast() {
 		return a.presentTitle(l)
 	}
 	past := rules.Text.Text(l, a.Rule+".past-title", nil)
 	if a.Episode != nil {
 		past = rules.Text.Text(l, "episode."+a.Episode.Values["title"]+".past", nil)
 	}
-	return cmp.Or(past, rules.Text.Text(l, "ended-title", catalog.Values("text", a.presentTitle(l))))
+	code := "ended-title"
+	if a.Quiet {
+		code = "quiet-title"
+	}
+	return cmp.Or(past, rules.Text.Text(l, code, catalog.Values("text", a.presentTitle(l))))
 }
 
 func (a *Alarm) presentTitle(l catalog.Locale) string {
@@ -62,7 +66,7 @@ func (a *Alarm) Meaning(l catalog.Locale) string {
 	if !ok || a.Episode != nil { // the finding already includes the cause
 		return ""
 	}
-	if a.HasEnded() {
+	if a.IsPast() {
 		return cmp.Or(rules.Text.Text(l, a.Rule+".past-meaning", nil), r.Meaning(l))
 	}
 	return r.Meaning(l)
@@ -113,13 +117,15 @@ func (a *Alarm) Summary(l catalog.Locale) string {
 	}
 	if a.User != nil && a.User.Finding != "" {
 		values := a.User.Values
-		if a.HasEnded() {
+		if a.IsPast() {
 			values = findings.AsOf(values, a.Seen*1000)
 		}
 		return (&Episode{Code: a.User.Finding, Values: values}).Finding(l, a.State == Resolved).Title
 	}
-	values := catalog.Values("text", a.measured(l), "endedAt", a.Ended*1000)
+	values := catalog.Values("text", a.measured(l), "endedAt", a.Ended*1000, "lastAt", a.LastEvent*1000)
 	switch {
+	case a.IsPast() && a.Quiet:
+		return rules.Text.Text(l, "quiet", values)
 	case a.HasEnded() && a.LastEvent != 0:
 		return rules.Text.Text(l, "ended-in-window", values)
 	case a.HasEnded():
@@ -128,8 +134,9 @@ func (a *Alarm) Summary(l catalog.Locale) string {
 	return values["text"]
 }
 
-// measured states the last value that matched the alert's rule, in the past tense if the problem has ended.
+// measured states the last value that matched the alert's rule, in the past tense if the problem has ended or is quiet.
 func (a *Alarm) measured(l catalog.Locale) string {
+	isPast := a.Ended != 0 || a.Quiet
 	code := a.Rule + ".summary"
 	if a.User != nil {
 		code = "user." + a.User.Rule.Signal + a.User.Rule.Event + ".summary"
@@ -137,7 +144,7 @@ func (a *Alarm) measured(l catalog.Locale) string {
 	if a.Rule == "unread-deleted-soon" && a.Value < imminentSeconds {
 		code = a.Rule + ".imminent"
 	}
-	if past := a.Rule + ".past-summary"; a.Ended != 0 && rules.Text.Has(past) {
+	if past := a.Rule + ".past-summary"; isPast && rules.Text.Has(past) {
 		code = past
 	}
 	if !rules.Text.Has(code) {
@@ -154,7 +161,7 @@ func (a *Alarm) measured(l catalog.Locale) string {
 	if total := a.Lost[findings.Expired]; a.Rule == "unread-deleted" && float64(total) > a.Value {
 		code, values = a.Rule+".total", catalog.Values("value", total)
 	}
-	if a.Ended != 0 {
+	if isPast {
 		values["ended"] = "true"
 	}
 	maps.Copy(values, a.Labels)
@@ -176,7 +183,7 @@ func (a *Alarm) FirstStep(l catalog.Locale) string {
 	if a.User != nil {
 		return a.User.Rule.FirstStep
 	}
-	if a.HasEnded() && !slices.Contains(rulesWithLastingSteps, a.Rule) {
+	if a.IsPast() && !slices.Contains(rulesWithLastingSteps, a.Rule) {
 		return cmp.Or(rules.Text.Text(l, a.Rule+".past-step", a.Labels), rules.Text.Text(l, "ended-step", nil))
 	}
 	if a.Episode != nil {

@@ -26,7 +26,7 @@ func (w *wording) sharedCause(l catalog.Locale, a *engine.Alarm) {
 	c := a.Cause
 	values := catalog.Values("name", escape(c.Name), "who", w.who, "summary", w.summary)
 	var listed []string
-	isOver := a.State == engine.Resolved || a.HasEnded()
+	isOver := a.State == engine.Resolved || a.IsPast()
 	switch {
 	case c.Kind == engine.CauseApplication && (isOver || a.Rule != findings.AlertOffline):
 		w.who, listed = templates.Text(l, "who.application-part", values), relatedAlerts(l, a)

@@ -128,18 +128,18 @@ func (w *wording) rule(l catalog.Locale, a *engine.Alarm, now *live) {
 	}
 	if f := now.find(a); f != nil {
 		s := newStory(l, f)
-		if a.HasEnded() {
+		if a.IsPast() {
 			s.values["ended"] = "true"
 		}
 		w.cause, clue = s.cause(a.Rule), s.clue() // some rules have the name of the statement that they make
-		if hasOwnStep := f.Cause.Code != "" || s.titleIsCause(); hasOwnStep && !a.HasEnded() || w.next == "" {
+		if hasOwnStep := f.Cause.Code != "" || s.titleIsCause(); hasOwnStep && !a.IsPast() || w.next == "" {
 			w.next = s.next()
 		}
 	}
 	w.next = cmp.Or(w.next, templates.Text(l, "open-alert", nil))
 	switch certain := a.Rule + ".cause"; {
 	case w.cause != "":
-	case rules.Text.Has(certain) && !a.HasEnded():
+	case rules.Text.Has(certain) && !a.IsPast():
 		w.cause = labelCause(l, findings.Confirmed, rules.Text.Text(l, certain, nil))
 	case usual != "":
 		w.cause = labelCause(l, "usual", usual)

@@ -853,7 +853,13 @@ continued:
   en: "Began as {rule}, and continues in the alert {now}: {text}"
   zh: "最初为 {rule}，现由告警 {now} 继续跟踪：{text}"
 
-# An alert that is still firing, although its problem has ended or its data is missing.
+# An alert that is still firing, although its problem has ended or paused, or its data is missing.
+quiet-title:
+  en: "Seen earlier: {text}"
+  zh: "此前出现：{text}"
+quiet:
+  en: "{text}. It was last seen at about {lastAt:time}, and may continue"
+  zh: "{text}。最后一次出现在 {lastAt:time} 左右，之后仍可能出现"
 ended-title:
   en: "Ended: {text}"
   zh: "已结束：{text}"
