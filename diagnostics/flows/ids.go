@@ -273,7 +273,7 @@ func (s *Survey) hasMixedKeys(l *Link) bool {
 // identityMayBeChance reports whether a candidate of an identity needs a related consumer as evidence.
 func (s *Survey) identityMayBeChance(x *index, c *candidate) bool {
 	id := s.identities[c.identity-1]
-	if id.needsEvidence {
+	if id.needsEvidence && !x.followsPartiesOnce(id, c) {
 		return !c.isScheduledAtOnce()
 	}
 	if earlier, _ := id.in(c.from.Topic); len(idFields(earlier)) == 0 {
@@ -298,6 +298,23 @@ func (s *Survey) identityMayBeChance(x *index, c *candidate) bool {
 		return false
 	}
 	return x.followsInOrder(c)
+}
+
+// followsPartiesOnce reports whether a party, such as a user who signs up, is itself the case: no order is beside it, it does not come
+// back, and the later messages come from a client that has sent an earlier message about it.
+func (x *index) followsPartiesOnce(id *identity, c *candidate) bool {
+	isOtherCase := func(p *profile) bool {
+		return p.isReused() || slices.ContainsFunc(slices.Collect(maps.Keys(p.beside)), func(other *profile) bool { return other.isOrder })
+	}
+	continued := 0
+	for later := range c.earlier {
+		isOwnEarlier := func(m *seen) bool {
+			return m.step != later.step && m.AppendedMicros < later.AppendedMicros && m.ProducerClient == later.ProducerClient
+		}
+		hasOwnEarlier := func(n name) bool { return n.family == c.family && slices.ContainsFunc(x.byName[n], isOwnEarlier) }
+		continued += order(later.ProducerClient != "" && slices.ContainsFunc(x.names[later], hasOwnEarlier))
+	}
+	return !id.has(isOtherCase) && float64(continued) >= mostly*float64(len(x.messages[c.to]))
 }
 
 // followsInOrder is mayBeChance for values that may be unknown. If they come from a counter, they are in the order of the earlier

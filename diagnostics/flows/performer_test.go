@@ -80,3 +80,17 @@ func TestAReusedKeyThatSomeEarlierMessagesLack(t *testing.T) {
 		}
 	}
 }
+
+func TestAUserIsTheCaseIfTheFirstProducerContinuesIt(t *testing.T) {
+	w := newWorld()
+	w.each(200, func(_ int, at int64, _ string) {
+		user := fmt.Sprint("userId=", w.Int64())
+		w.send("accounts", at, user, "inviter@sender of invites")
+		w.send("invites", at+w.about(20*ms), user, "mailer")
+		w.send("activations", at+w.about(30*second), user)
+		w.by("sender of accounts")
+	})
+	if links := w.survey(t).Links; len(links) != 2 || links[1].From.Topic != "invites" || links[1].Group != "" {
+		t.Errorf("got %+v", links)
+	}
+}
