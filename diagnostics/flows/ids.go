@@ -314,7 +314,8 @@ func (x *index) followsPartiesOnce(id *identity, c *candidate) bool {
 		hasOwnEarlier := func(n name) bool { return n.family == c.family && slices.ContainsFunc(x.byName[n], isOwnEarlier) }
 		continued += order(later.ProducerClient != "" && slices.ContainsFunc(x.names[later], hasOwnEarlier))
 	}
-	return !id.has(isOtherCase) && float64(continued) >= mostly*float64(len(x.messages[c.to]))
+	// A producer's client ID is unknown until its first heartbeat, so a majority is enough.
+	return !id.has(isOtherCase) && 2*continued > len(x.messages[c.to])
 }
 
 // followsInOrder is mayBeChance for values that may be unknown. If they come from a counter, they are in the order of the earlier
