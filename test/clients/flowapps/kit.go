@@ -36,6 +36,8 @@ var (
 	started = make(chan struct{}) // This channel is closed after startAt is set.
 	startAt time.Time
 
+	sending sync.RWMutex // Each send holds this for reading until it is in the ledger.
+
 	mu      sync.Mutex // This mutex guards the ledger and the list of clients.
 	ledger  *json.Encoder
 	clients []interface{ Shutdown() error }
@@ -66,7 +68,8 @@ func main() {
 	log.Print("work started")
 	time.Sleep(*runFor + settleTime)
 
-	// The mutex stays locked, so that the exit cannot cut a ledger line short.
+	// The mutexes stay locked, so that the exit can neither leave a send out of the ledger nor cut a line short.
+	sending.Lock()
 	mu.Lock()
 	for _, c := range clients {
 		if err := c.Shutdown(); err != nil {
@@ -188,6 +191,8 @@ func (s *service) send(m msg, causes ...msg) bool {
 	if m.delayLevel > 0 {
 		out.WithDelayTimeLevel(m.delayLevel)
 	}
+	sending.RLock()
+	defer sending.RUnlock()
 	at := time.Now().UnixMicro()
 	res, err := s.producer.SendSync(context.Background(), out)
 	if err != nil || res.Status != primitive.SendOK {
