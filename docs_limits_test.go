@@ -273,7 +273,7 @@ var limits = []struct {
 		{"Values that resemble the stopped keys of a list or a replay", "diagnostics/flows.maxOtherForms", plain},
 		{"Other forms of a key that its page searches", "diagnostics/flows.maxFormsSearched", plain},
 		{"Unreached steps that are checked for one key", "diagnostics/journey.MaxUnreached", plain},
-		{"Messages that a replay tries, at a step that filters, before one of their keys must arrive", "diagnostics/replay.maxTrials", plain},
+		{"Messages that a replay tries first at a step that filters", "diagnostics/replay.wideTrial", plain},
 		{"Findings about steps", "diagnostics/flows.maxBroken", plain},
 	}},
 	{"Diagnosis", []limit{

@@ -89,7 +89,7 @@ func (f *flowFlags) printFlows(w io.Writer, all *api.Flows) {
 	for i := range all.Funnels {
 		funnel := &all.Funnels[i]
 		fmt.Fprintln(w, oneLine(funnel.Text))
-		if r := &funnel.Rows[funnel.Headline]; !r.Reused && (r.MainReason() != "" || r.Missing > 0 && !r.Steady) {
+		if r := &funnel.Rows[funnel.Headline]; !r.Reused && (r.MainReason() != "" || r.Missing > 0 && !(r.Steady && r.Exact)) {
 			command := commandLine("flow", r.From.String(), "--next", r.Step.String(), "--reason", r.MainReason(), "--from", f.from, "--to", f.to)
 			fmt.Fprintln(w, f.text("cli.list", "command", command))
 		}

@@ -798,8 +798,8 @@ step-dead:
   en: "{deadIn} dead-lettered the messages of {dead:number} of them."
   zh: "其中 {dead:number} 个的消息在 {deadIn} 中成为死信。"
 step-before:
-  en: "Before, {before:percent} of the keys arrived. The last one stopped at {last:time}."
-  zh: "此前有 {before:percent} 的 Key 继续流转。最近一次中断发生在 {last:time}。"
+  en: "Before, {before:percent} of the keys arrived. As of {checked:time}, the last one had stopped at {last:time}."
+  zh: "此前有 {before:percent} 的 Key 继续流转。截至 {checked:time}，最近一次中断发生在 {last:time}。"
 step-candidates:
   en: "The sender is not known for certain. It may be: {candidates}."
   zh: "无法确定发送方，可能是：{candidates}。"
@@ -834,11 +834,20 @@ step-repeated-sampled:
   en: "In a sample, {share:percent} of the keys in {from} since {counted:time} have reached {next} more than once."
   zh: "抽样显示，自 {counted:time} 起，{from} 中 {share:percent} 的 Key 多次到达 {next}。"
 step-once-before:
-  en: "Before, {before:percent} of the keys arrived only once. The last repeated key is from {last:time}."
-  zh: "此前有 {before:percent} 的 Key 只到达一次。最近一个重复的 Key 出现在 {last:time}。"
+  en: "Before, {before:percent} of the keys arrived only once. As of {checked:time}, the last repeated key was from {last:time}."
+  zh: "此前有 {before:percent} 的 Key 只到达一次。截至 {checked:time}，最近一个重复的 Key 出现在 {last:time}。"
 step-list-repeated:
   en: "Open the flow to list these keys, and check whether the consumers of {next} have handled them twice."
   zh: "打开流程以列出这些 Key，并检查 {next} 的消费者是否重复处理了它们。"
+step-declined:
+  en: "Only {after:percent} of the keys in {from} from {counted:time} to {last:time} reached {next}, down from {before:percent}."
+  zh: "{counted:time} 至 {last:time}，{from} 中只有 {after:percent} 的 Key 到达 {next}，此前为 {before:percent}。"
+step-fewer:
+  en: "That is about {lost:count|key|keys} fewer than usual, of {keys:number}."
+  zh: "在 {keys:number} 个 Key 中，比平时少约 {lost:number} 个。"
+step-check-decline:
+  en: "Check whether the consumer or the messages changed at that time. If the consumer is at fault, open the flow to list the keys."
+  zh: "请检查消费者或消息在当时是否有变化。如果是消费者的问题，请打开流程以列出这些 Key。"
 step-repair:
   en: "Open the flow to list these keys. Once the consumer is fixed, replay their messages from there."
   zh: "打开流程以列出这些 Key。修复消费者后，可在该页面重放它们的消息。"

@@ -21,8 +21,11 @@ worsened-sampled:
   en: "In a sample, {share:percent} of the keys in {from} have not reached {step}, although at other times nearly all did."
   zh: "抽样显示，{from} 中 {share:percent} 的 Key 尚未到达 {step}，而其他时间几乎全部到达。"
 usual:
-  en: "{arrived:percent} of the keys in {from} reach {step}. That share has been steady in this time range, so it is probably intended."
-  zh: "{from} 中 {arrived:percent} 的 Key 会到达 {step}。该比例在此时间范围内保持稳定，很可能是预期行为。"
+  en: "{arrived:percent} of the keys in {from} reach {step}. That share has not clearly changed in this time range, so it is probably intended."
+  zh: "{from} 中 {arrived:percent} 的 Key 会到达 {step}。该比例在此时间范围内没有明显变化，很可能是预期行为。"
+declined:
+  en: "The share of the keys in {from} that reach {step} fell from {before:percent} to {after:percent} at {at:time}."
+  zh: "{from} 中到达 {step} 的 Key 比例在 {at:time} 从 {before:percent} 降至 {after:percent}。"
 late:
   en: "Keys from {from} are reaching {step} late, after {delay:duration}. The newer ones are probably queued behind them, so do not replay those."
   zh: "来自 {from} 的 Key 延迟 {delay:duration} 才到达 {step}。较新的 Key 很可能仍在排队，请勿重放。"
@@ -125,8 +128,8 @@ group.user:
   en: "You have chosen the consumer group {group}."
   zh: "消费组 {group} 由你指定。"
 group.several:
-  en: "Any of these groups may send the second message: {candidates}."
-  zh: "以下任一消费组都可能发送后一条消息：{candidates}。"
+  en: "The sender of the second message is not known for certain. It may be: {candidates}."
+  zh: "无法确定后一条消息的发送方，可能是：{candidates}。"
 group.none:
   en: "No consumer group is known to send the second message."
   zh: "无法确定由哪个消费组发送后一条消息。"
@@ -202,18 +205,24 @@ advice-blocked:
 advice-usual:
   en: "This is usual: {share:percent} of the keys have reached {step} ever since {since:time}. The step probably filters on purpose, so no replay is offered. If it used to pass on more, start the range at that time."
   zh: "这属于常态：自 {since:time} 起，到达 {step} 的 Key 一直为 {share:percent}。该步骤很可能是有意过滤，因此不提供重放。如果过去的比例更高，请将时间范围的起点设到那时。"
+advice-still:
+  en: "Usually {share:percent} of the keys reach {step}, but none has since {since:time}. They may be waiting inside the application, so no replay is offered until newer keys arrive."
+  zh: "通常有 {share:percent} 的 Key 到达 {step}，但自 {since:time} 起没有任何 Key 到达。它们可能仍在应用内部等待，因此在较新的 Key 到达之前不提供重放。"
 advice-outside:
-  en: "A replay leaves out {keys:count|key|keys} that stopped while nearly all arrived. To include them, widen its --from and --to."
-  zh: "重放不包含在几乎全部 Key 都到达期间中断的 {keys:number} 个 Key。如需包含，请扩大其 --from 和 --to。"
+  en: "A replay leaves out {keys:count|key|keys} that stopped while the step passed on its usual share. To include them, widen its --from and --to."
+  zh: "重放不包含在该步骤保持常态比例期间中断的 {keys:number} 个 Key。如需包含，请扩大其 --from 和 --to。"
 doubt-held:
   en: "{keys:count|key|keys} may still be waiting inside the application, such as in a thread pool or an outbox, and a replay would then handle them twice. Check that, or list them again once newer keys arrive."
   zh: "有 {keys:number} 个 Key 可能仍在应用内部（如线程池或发件箱）等待，此时重放会导致重复处理。请先确认，或等较新的 Key 到达后再次查看。"
 doubt-filtered:
-  en: "Some keys do not reach {step} even at its best times, so some of these may have stopped on purpose. A replay would handle those again too."
-  zh: "即使在情况最好时也有 Key 未到达 {step}，因此其中部分 Key 可能是有意中断的。重放也会再次处理它们。"
+  en: "This step also stops some keys on purpose, and those cannot be told from lost ones. Check that its handler would stop them again, and do nothing else with them twice."
+  zh: "该步骤也会有意中断部分 Key，无法与丢失的 Key 区分。请确认处理程序会再次中断它们，且不会对它们重复执行其他操作。"
 doubt-blocked:
   en: "A replay would also deliver {keys:count|key|keys} that {keys:plural|has|have} not reached {awaits}. Repair that step first."
   zh: "重放还会投递 {keys:number} 个尚未到达 {awaits} 的 Key。请先修复该步骤。"
+underway-keys:
+  en: "{keys:count|key|keys} in {from} {keys:plural|is|are} still on the way to {step}."
+  zh: "{from} 中有 {keys:number} 个 Key 仍在前往 {step} 的途中。"
 twice-keys:
   en: "{keys:count|key|keys} in {from} {keys:plural|has|have} reached {step} more than once."
   zh: "{from} 中有 {keys:number} 个 Key 多次到达 {step}。"
@@ -266,8 +275,8 @@ cli.replay:
   en: "Once the consumer is fixed, replay those that were consumed. Its handler then runs again from the start: {command}"
   zh: "修复消费者后，可重放已消费的消息，处理程序会从头再执行一次：{command}"
 cli.replay-doubtful:
-  en: "Replay them only if you have ruled that out, and the consumer is fixed: {command}"
-  zh: "仅在排除上述情况并修复消费者后才可重放：{command}"
+  en: "Replay them only after that check, and once the consumer is fixed: {command}"
+  zh: "仅在完成上述检查并修复消费者后才可重放：{command}"
 cli.candidates:
   en: "maybe {groups}"
   zh: "可能是 {groups}"

@@ -738,6 +738,9 @@ unreached.next:
 unreached.unconsumed:
   en: "{next} usually follows {from} (inferred from other keys), but the message has not been consumed by {groups}."
   zh: "{from} 之后通常是 {next}（根据其他 Key 推断），但 {groups} 尚未成功消费该消息。"
+unreached.overdue:
+  en: "This key has not reached {next}, although keys from {from} usually do within {usual:duration} (inferred from other keys). It may be late or lost."
+  zh: "该 Key 尚未到达 {next}，而来自 {from} 的 Key 通常在 {usual:duration} 内到达（根据其他 Key 推断）。它可能是延迟，也可能已丢失。"
 unreached.underway:
   en: "This key may still be on its way from {from} to {next}. At present, that step can take {usual:duration} (inferred from other keys)."
   zh: "该 Key 可能仍在从 {from} 到 {next} 的途中。目前这一步最长可能需要 {usual:duration}（根据其他 Key 推断）。"

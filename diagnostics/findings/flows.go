@@ -16,6 +16,7 @@ import (
 const (
 	StepStopped  = "step-stopped"  // nearly every key used to reach a step of a flow, and many no longer do
 	StepRepeated = "step-repeated" // keys used to reach a step of a flow once, and many now reach it more often
+	StepDeclined = "step-declined" // a step of a flow that passes on only a share of the keys has suddenly passed on fewer
 )
 
 // A BrokenStep is a step of a flow that many keys no longer reach, or reach more than once.
@@ -26,7 +27,9 @@ type BrokenStep struct {
 	Fields, NextFields          []string // the business IDs that are followed, as in trail.FollowUp
 	SinceMicros, DetectedMicros int64
 	CountedMicros, LastMicros   int64   // the start of the counts, and the last faulty key
+	CheckedMicros               int64   // the end of the counts
 	Before                      float64 // the share of keys that used to be fine
+	After                       float64 // and the share since, at a step that filters
 	Keys, Lost                  int     // Lost counts the faulty ones
 	Exact                       bool    // whether those are not from a sample
 	// Dead, Blocked and Held are parts of Lost: the keys that the group DeadIn has dead-lettered, those that have not reached the
@@ -86,13 +89,29 @@ func (b *BrokenStep) Finding() Finding {
 // RepetitionFinding describes a step that keys reach more than once.
 func (b *BrokenStep) RepetitionFinding() Finding {
 	f := b.newFinding(StepRepeated)
+	b.noteSender(f)
+	return *f.note("step-once-before", "").advise("step-list-repeated", b.page("twice"))
+}
+
+// DeclineFinding describes a step that filters, and has passed on less than it used to. It is a warning, because the keys themselves
+// may have changed.
+func (b *BrokenStep) DeclineFinding() Finding {
+	f := b.newFinding(StepDeclined).set("title", StepDeclined, "after", b.After)
+	f.Severity = Warning
+	if b.Exact {
+		f.note("step-fewer", "")
+	}
+	b.noteSender(f)
+	return *f.advise("step-check-decline", b.page(""))
+}
+
+func (b *BrokenStep) noteSender(f *Finding) {
 	switch {
 	case b.Group != "":
 		f.note("step-sender", "")
 	case len(b.Candidates) > 0:
 		f.note("step-candidates", "")
 	}
-	return *f.note("step-once-before", "").advise("step-list-repeated", b.page("twice"))
 }
 
 func (b *BrokenStep) newFinding(code string) *Finding {
@@ -101,7 +120,8 @@ func (b *BrokenStep) newFinding(code string) *Finding {
 		title += "-sampled"
 	}
 	f := newFinding(code, title, b.SinceMicros).set("topic", b.From.Topic, "from", b.From.String(), "next", b.To.String(),
-		"lost", b.Lost, "keys", b.Keys, "share", float64(b.Lost)/float64(b.Keys), "before", b.Before, "counted", b.CountedMicros, "last", b.LastMicros)
+		"lost", b.Lost, "keys", b.Keys, "share", float64(b.Lost)/float64(b.Keys), "before", b.Before, "counted", b.CountedMicros, "last", b.LastMicros,
+		"checked", b.CheckedMicros)
 	f.ID = fmt.Sprintf("%s-%x", code, trail.KeyHash(b.From.String()+" "+b.To.String()))
 	f.Severity, f.DetectedMicros, f.Topics = Major, b.DetectedMicros, slices.Compact([]string{b.From.Topic, b.To.Topic})
 	if b.Group != "" {
@@ -127,7 +147,9 @@ func (b *BrokenStep) page(reason string) string {
 	return "/flows?" + query.Encode()
 }
 
-func (f *Finding) isAboutStep() bool { return f.Code == StepStopped || f.Code == StepRepeated }
+func (f *Finding) isAboutStep() bool {
+	return slices.Contains([]string{StepStopped, StepRepeated, StepDeclined}, f.Code)
+}
 
 // With returns a copy of r that also has some active findings.
 func (r *Report) With(more []Finding) *Report {

@@ -77,7 +77,9 @@ func (s *Survey) discover(ctx context.Context) error {
 			}
 			all := x.candidatesFor(step)
 			// Reused keys are few, so a sparse sample of them is a matter of luck. A denser one follows.
-			suitsThisRate := func(c *candidate) bool { return !x.isReused(c) || max(s.oneIn[c.from.Topic], s.oneIn[c.to.Topic]) == oneIn }
+			suitsThisRate := func(c *candidate) bool {
+				return !x.isReused(c) || max(s.oneIn[c.from.Topic], s.oneIn[c.to.Topic]) == oneIn
+			}
 			if !slices.ContainsFunc(all, suitsThisRate) {
 				continue
 			}

@@ -82,6 +82,7 @@ type Row struct {
 	DelayMicros  int64   `json:"delayMicros"`  // if late keys are still arriving, how long the last one took, in microseconds; otherwise 0
 	Twice        int     `json:"twice"`        // keys that have reached the step more than once, although earlier keys hardly ever did
 	Steady       bool    `json:"steady"`       // whether the same share of keys has gone missing throughout, as at a step that filters
+	Declined     bool    `json:"declined"`     // whether such a step has suddenly passed on a smaller share, which shift describes
 
 	Shift     *Shift     `json:"shift"`     // a significant change in the share of missing keys; null if there is none
 	Worsened  bool       `json:"worsened"`  // whether keys are missing, although nearly all arrived on one side of the shift
@@ -187,7 +188,7 @@ func (f *Funnel) chooseHeadline() {
 	urgency := func(r *Row) []int {
 		isBlocked := len(r.Reasons) > 0 && r.Reasons[0].Reason == Blocked
 		isUnexplained := r.Missing > 0 && !r.Steady && !isBlocked
-		return []int{order(r.Worsened), order(r.Twice > 0), order(r.Late > 0), order(isUnexplained), r.Missing * int(r.OneIn)}
+		return []int{order(r.Worsened), order(r.Twice > 0), order(r.Late > 0), order(r.Declined && !isBlocked), order(isUnexplained), r.Missing * int(r.OneIn)}
 	}
 	f.Headline = 1
 	for i := range f.Rows {
@@ -233,7 +234,7 @@ func (s *Survey) RowOf(l *Link) Row {
 		}
 	}
 	if x, ok := breakOf(m.arrived(), passage.isRepeated); ok {
-		r.Twice = countOf(m.passages, func(p passage) bool { return p.repeated && p.AppendedMicros >= x.atMicros })
+		r.Twice = countOf(m.passages, func(p passage) bool { return p.isRepeated() && p.AppendedMicros >= x.atMicros })
 	}
 	judged := s.judged(m)
 	if len(judged) == 0 {
@@ -250,7 +251,12 @@ func (s *Survey) RowOf(l *Link) Row {
 	if !ok {
 		x, ok = shiftOf(judged, passage.isMissing)
 	}
-	if ok {
+	if before, during, declined := declineOf(judged); declined {
+		r.Declined, r.Shift = true, &Shift{AtMicros: during[0].AppendedMicros, Before: shareArrived(before), After: shareArrived(during)}
+		if last := during[len(during)-1].AppendedMicros; last < judged[len(judged)-minKeys].AppendedMicros {
+			r.Shift.UntilMicros = last
+		}
+	} else if ok {
 		r.Shift = &Shift{AtMicros: x.atMicros, Before: 1 - float64(x.missedBefore)/float64(x.before), After: 1 - float64(x.missedAfter)/float64(x.after)}
 		if rest := judged[x.before+x.after:]; len(rest) >= minKeys {
 			r.Shift.UntilMicros = rest[0].AppendedMicros

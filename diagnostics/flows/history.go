@@ -35,7 +35,9 @@ type History struct {
 	Habit      Habit
 	Share      float64 // that has arrived while the link did best
 	FromMicros int64   // when the oldest sampled key was stored
-	// Broken spans the phases in which keys went missing, if the link has also worked. Otherwise it is empty.
+	// StillSinceMicros is 0 unless more keys in a row are missing at the end than the link filters. It is then the last that arrived.
+	StillSinceMicros int64
+	// Broken spans the phases in which clearly fewer keys arrived than at best. It is empty if there are none.
 	Broken Period
 
 	missesWhenWorking bool    // some keys went missing outside Broken too
@@ -73,7 +75,12 @@ func ReadHistory(ctx context.Context, source Source, l *Link, fromMicros, nowMic
 	h := &History{Pace: m.Pace, nowMicros: nowMicros}
 	h.noteOrder(m.passages, s.deliveredOnce(l, m.passages))
 	// The keys that nothing has overtaken may be waiting, so they say nothing about the usual share.
-	h.noteHabit(slices.DeleteFunc(s.judged(m), func(p passage) bool { return p.AppendedMicros > h.newestMicros }), m.oneIn)
+	judged := s.judged(m)
+	overtaken := untilLast(judged, func(p passage) bool { return p.AppendedMicros <= h.newestMicros })
+	h.noteHabit(overtaken, m.oneIn)
+	if !isUsualRun(len(judged)-len(overtaken), overtaken) {
+		h.StillSinceMicros = h.newestMicros
+	}
 	if m.oneIn > 1 && !h.isQueued(nowMicros) && nowMicros-start > maxPaceRange.Microseconds() {
 		if s, err = readLink(ctx, source, l, Period{nowMicros - WatchedTime.Microseconds(), nowMicros}); err != nil {
 			return nil, err
@@ -112,25 +119,37 @@ func (h *History) noteHabit(judged []passage, oneIn uint64) {
 			h.Share = max(h.Share, shareArrived(phase))
 		}
 	}
+	least := reliable // of a phase in which the link worked
 	if h.Share < reliable || len(judged) == 0 {
-		h.Habit = Unsettled
-		return
+		h.Habit, least = Unsettled, (1-minDecline)*h.Share
 	}
-	// In a sample, a fault may extend to the nearest sampled keys that were fine.
-	lastFine, misses := int64(0), 0
+	first, end, offset, misses := len(judged), 0, 0, 0
 	for _, phase := range phases {
-		switch isWorking := shareArrived(phase) >= reliable; {
-		case !isWorking && h.Broken.FromMicros == 0:
-			h.Broken = Period{lastFine + 1, math.MaxInt64}
-		case !isWorking:
-			h.Broken.ToMicros = math.MaxInt64
-		case h.Broken.ToMicros == math.MaxInt64:
-			h.Broken.ToMicros = phase[0].AppendedMicros
+		if shareArrived(phase) >= least {
+			misses += countOf(phase, passage.isMissing)
+		} else {
+			first, end = min(first, offset), offset+len(phase)
 		}
-		lastFine = phase[len(phase)-1].AppendedMicros
-		misses += order(shareArrived(phase) >= reliable) * countOf(phase, passage.isMissing)
+		offset += len(phase)
 	}
 	h.missesWhenWorking = misses >= minRecurring
+	if end == 0 {
+		return
+	}
+	// A fault may extend to the nearest sampled key that was fine, and further if filtered keys blur its bounds.
+	margin := 1
+	if h.Habit == Unsettled {
+		const doubt = 4 // standard errors
+		decline := h.Share - shareArrived(judged[first:end])
+		margin = 1 + int(min(doubt*doubt*h.Share*(1-h.Share)/(decline*decline), float64(len(judged))))
+	}
+	h.Broken = Period{1, math.MaxInt64}
+	if first >= margin {
+		h.Broken.FromMicros = judged[first-margin].AppendedMicros + 1
+	}
+	if end+margin <= len(judged) {
+		h.Broken.ToMicros = judged[end+margin-1].AppendedMicros
+	}
 }
 
 // noteOrder records which keys have been overtaken. arrived has those of all that needed only one delivery.
@@ -194,3 +213,6 @@ func (h *History) MayBeHeld(storedMicros int64) bool {
 	isBehindStuck := h.stuckMicros > 0 && storedMicros > h.stuckMicros
 	return storedMicros > h.newestMicros || isBehindStuck || storedMicros+h.catchUpMicros > h.nowMicros
 }
+
+// Filters reports whether some keys may stop on purpose.
+func (h *History) Filters() bool { return h.Habit != PassesAll || h.missesWhenWorking }

@@ -23,11 +23,12 @@ const (
 // A passage is a key's arrival in a link's earlier step.
 type passage struct {
 	*seen
-	key      name
-	state    state
-	took     int64
-	sender   string // the client that has sent its message in the later step
-	repeated bool   // the later step has the key more often than the earlier one
+	key          name
+	state        state
+	took         int64
+	sender       string // the client that has sent its message in the later step
+	times        int    // how often the later step has the key
+	timesEarlier int    // and the earlier one
 }
 
 // A measurement has the passages of a link, oldest first.
@@ -148,7 +149,7 @@ func (x *index) follow(l *Link, m *seen, n name) passage {
 	if l.Reused {
 		others = x.round(m, n)
 	} else {
-		p.repeated = repeats(l, others)
+		p.timesEarlier, p.times = timesIn(l, others)
 	}
 	for _, o := range others {
 		switch {
@@ -164,12 +165,12 @@ func (x *index) follow(l *Link, m *seen, n name) passage {
 	return p
 }
 
-// repeats reports whether a link's later step has more of a key's messages than its earlier step. Each tag counts as an event of its own.
-func repeats(l *Link, ofKey []*seen) bool {
-	if len(ofKey) < 3 {
-		return false
+// timesIn counts a key's messages in a link's two steps. Each tag of the later step counts as an event of its own.
+func timesIn(l *Link, ofKey []*seen) (earlier, most int) {
+	if len(ofKey) < 3 { // too few for a repetition
+		return 1, 1
 	}
-	earlier, later, most := 0, map[string]int{}, 0
+	later := map[string]int{}
 	for _, m := range ofKey {
 		earlier += order(has(l.From, m))
 		if has(l.To, m) {
@@ -177,7 +178,7 @@ func repeats(l *Link, ofKey []*seen) bool {
 			most = max(most, later[m.Tag])
 		}
 	}
-	return most > earlier
+	return earlier, most
 }
 
 // judged returns the passages that have had their usual time, so that the quick ones do not outweigh the others.

@@ -63,23 +63,32 @@ func usualOf(all, arrived []passage) int64 {
 		return max(minUsual.Microseconds(), min(2*p99, 10*median)) // a few very slow keys are not usual
 	}
 	usual := allowance(arrived)
-	// A backlog that has drained must not hide the losses after it. It is over once a run of keys has been far quicker, and the run must
-	// be long enough not to be the end of a periodic batch.
-	slow := untilLast(arrived, func(p passage) bool { return p.took > usual/20 })
-	quick := arrived[len(slow):]
-	if len(slow) == 0 || len(quick) < minBaseline {
+	// A backlog that makes up most of the keys is not usual either. It shows in a far quicker run of keys before or after it.
+	isSlow := func(p passage) bool { return p.took > usual/20 }
+	first := slices.IndexFunc(arrived, isSlow)
+	if first < 0 {
 		return usual
 	}
-	run := Period{quick[0].AppendedMicros, quick[len(quick)-1].AppendedMicros}
-	_, longest := delaysOf(quick)
-	isLong := run.ToMicros-run.FromMicros >= max(minQuiet.Microseconds(), 3*longest)
-	mayBeSlow := func(p passage) bool {
-		return p.state == missing && run.FromMicros <= p.AppendedMicros && p.AppendedMicros <= quick[minBaseline-1].AppendedMicros
+	before, after := arrived[:first], arrived[len(untilLast(arrived, isSlow)):]
+	mayBeSlow := func(p passage) bool { // and has yet to arrive
+		return p.state == missing && after[0].AppendedMicros <= p.AppendedMicros && p.AppendedMicros <= after[minBaseline-1].AppendedMicros
 	}
-	if isLong && !slices.ContainsFunc(all, mayBeSlow) {
-		return allowance(quick)
+	switch {
+	case isLongRun(after) && !slices.ContainsFunc(all, mayBeSlow):
+		return allowance(after)
+	case isLongRun(before):
+		return allowance(before)
 	}
 	return usual
+}
+
+// isLongRun reports whether some keys span much more time than they took, unlike the last keys before a periodic batch.
+func isLongRun(run []passage) bool {
+	if len(run) < minBaseline {
+		return false
+	}
+	_, longest := delaysOf(run)
+	return run[len(run)-1].AppendedMicros-run[0].AppendedMicros >= max(minQuiet.Microseconds(), 3*longest)
 }
 
 // paceOf returns the pace of the keys that have arrived after a single delivery, which must be in the order of storing.

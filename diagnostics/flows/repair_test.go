@@ -1,7 +1,9 @@
 package flows
 
 import (
+	"cmp"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -229,7 +231,7 @@ func TestTheUsualShareIsNotRepaired(t *testing.T) {
 		{"a single loss", 500, func(i int) bool { return i != 250 }, PassesAll, 1, false},
 		{"a rare filter and a fault", 3000, func(i int) bool { return i%50 != 7 && (i < 500 || i >= 530) }, PassesAll, 30, true},
 		{"two faults", 500, func(i int) bool { return (i < 100 || i >= 120) && (i < 300 || i >= 400) }, PassesAll, 120, false},
-		{"a filter and a fault", 500, func(i int) bool { return i%2 == 1 && (i < 300 || i >= 400) }, Unsettled, 300, true},
+		{"a filter and a fault", 500, func(i int) bool { return i%2 == 1 && (i < 300 || i >= 400) }, Unsettled, 115, true},
 		{"an outage among few keys", 40, func(i int) bool { return i < 14 || i >= 26 }, Unsettled, 12, true},
 	} {
 		withAndWithoutKeys(t, func(t *testing.T, w *world) {
@@ -332,10 +334,69 @@ func TestAStepThatBeginsToHappenTwice(t *testing.T) {
 				}
 			})
 			s := w.survey(t)
-			isTwice := slices.ContainsFunc(s.Funnels(trail.FlowStep{})[0].Rows, func(r Row) bool { return r.Twice == 100 && len(s.Repeated(&r)) == 100 })
+			isTwice := slices.ContainsFunc(s.Funnels(trail.FlowStep{})[0].Rows[1:], func(r Row) bool {
+				stops, isExact, err := s.Repeated(t.Context(), &r)
+				return r.Twice == 100 && len(stops) == 100 && isExact && err == nil
+			})
 			if got := w.findings(t); got != c.want || isTwice != (c.want != "") {
 				t.Errorf("%s: got %q; in the funnel: %v", c.name, got, isTwice)
 			}
 		})
+	}
+}
+
+func TestAStepThatFiltersCanBreakToo(t *testing.T) {
+	for seed := range uint64(10) {
+		for _, c := range []struct {
+			name    string
+			share   func(i int) float64
+			finding bool
+		}{
+			{"a steady filter", func(int) float64 { return 0.4 }, false},
+			{"a drift", func(i int) float64 { return 0.9 - 0.45*float64(i)/2000 }, false},
+			{"a fault", func(i int) float64 { return 0.4 - 0.27*float64(order(i >= 1500)) }, true},
+			{"a fault that was fixed", func(i int) float64 { return 0.55 - 0.25*float64(order(i >= 800 && i < 1200)) }, true},
+		} {
+			w, lost := newWorld(), Period{}
+			w.Rand = rand.New(rand.NewPCG(seed, 1))
+			w.each(2000, func(i int, at int64, key string) {
+				w.send("a", at, key, "g@sender of b")
+				if luck := w.Float64(); luck < c.share(i) {
+					w.send("b", at+w.about(20*ms), key)
+				} else if luck < c.share(0) {
+					lost = Period{cmp.Or(lost.FromMicros, begin+at), begin + at}
+				}
+			})
+			if got := w.findings(t); strings.HasPrefix(got, "step-declined b") != c.finding {
+				t.Errorf("%s, seed %d: got %q", c.name, seed, got)
+			}
+			if !c.finding {
+				continue
+			}
+			if _, _, r := w.list(t, "a", "b"); !r.MayBeFiltered || !r.has(lost.FromMicros) || !r.has(lost.ToMicros) || r.Usual < r.Keys/3 {
+				t.Errorf("%s, seed %d: keys were lost in %v, and the advice is %+v", c.name, seed, lost, r)
+			}
+		}
+	}
+}
+
+func TestAStepThatFiltersCanBeLateOrStandStill(t *testing.T) {
+	for takes, wantLate := range map[int64]bool{3 * second: true, 1000 * second: false} {
+		w := newWorld()
+		slow := &pool{world: w}
+		w.each(500, func(i int, at int64, key string) {
+			switch w.send("a", at, key, "g@sender of b"); {
+			case i%2 == 0:
+			case i < 100:
+				w.send("b", at+w.about(20*ms), key)
+			default:
+				slow.work(at, takes, key)
+			}
+		})
+		_, h, repair := w.list(t, "a", "b")
+		r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]
+		if (r.Late > 0) != wantLate || (h.StillSinceMicros == 0) != wantLate || repair.Keys != repair.Usual {
+			t.Errorf("with %d s for each key, %d are late, and the advice is %+v, %+v", takes/second, r.Late, h, repair)
+		}
 	}
 }

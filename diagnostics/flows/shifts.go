@@ -17,7 +17,7 @@ const (
 type fault func(passage) bool
 
 func (p passage) isMissing() bool  { return p.state == missing }
-func (p passage) isRepeated() bool { return p.repeated }
+func (p passage) isRepeated() bool { return p.times > p.timesEarlier }
 
 func countOf(all []passage, isFaulty fault) (n int) {
 	for _, p := range all {
@@ -85,10 +85,35 @@ func phasesOf(all []passage) [][]passage {
 	if !ok {
 		x, ok = shiftOf(untilLast(all, passage.isMissing), passage.isMissing)
 	}
-	if !ok {
-		return [][]passage{all}
+	if ok {
+		return slices.Concat(phasesOf(all[:x.before]), phasesOf(all[x.before:]))
 	}
-	return slices.Concat(phasesOf(all[:x.before]), phasesOf(all[x.before:]))
+	if from, to, ok := dipOf(all); ok {
+		return [][]passage{all[:from], all[from:to], all[to:]}
+	}
+	return [][]passage{all}
+}
+
+// dipOf returns the bounds of a stretch in the middle of some passages whose share of missing keys differs from that on both sides.
+// A single shift can miss that, because the two sides dilute it.
+func dipOf(all []passage) (from, to int, found bool) {
+	const positions = 64
+	sofar := make([]int, len(all)+1)
+	for i, p := range all {
+		sofar[i+1] = sofar[i] + order(p.isMissing())
+	}
+	missed, stride := sofar[len(all)], max(minKeys, len(all)/positions)
+	most := minSurprise + math.Log(positions) // there are more stretches than shifts for chance to pick from
+	for start := minBaseline; start < len(all); start += stride {
+		for end := start + stride; end <= len(all)-minBaseline; end += stride {
+			inside := sofar[end] - sofar[start]
+			surprise := 2 * (logLikelihood(inside, end-start) + logLikelihood(missed-inside, len(all)-(end-start)) - logLikelihood(missed, len(all)))
+			if surprise > most {
+				from, to, most, found = start, end, surprise, true
+			}
+		}
+	}
+	return from, to, found
 }
 
 func shareArrived(all []passage) float64 {
@@ -102,9 +127,13 @@ func isSteady(all []passage) bool {
 		return false
 	}
 	// Among few keys, an outage is too short for a shift, but its keys are missing in a row.
+	return isUsualRun(longestMissingRun(all), all) && len(phasesOf(all)) == 1
+}
+
+// isUsualRun reports whether chance can make that many keys in a row go missing among some passages.
+func isUsualRun(run int, all []passage) bool {
 	const minChance = 0.001
-	chanceOfRun := float64(len(all)) * math.Pow(1-shareArrived(all), float64(longestMissingRun(all)))
-	return chanceOfRun >= minChance && len(phasesOf(all)) == 1
+	return float64(len(all))*math.Pow(1-shareArrived(all), float64(run)) >= minChance
 }
 
 func longestMissingRun(all []passage) (longest int) {

@@ -225,7 +225,7 @@ func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) 
 	var rows []*Row
 	for _, f := range funnels {
 		for i := range f.Rows {
-			if r := &f.Rows[i]; r.Exact && r.Missing > 0 && (r.Group != "" || r.Worsened) && !r.Reused {
+			if r := &f.Rows[i]; r.Exact && r.Missing > 0 && (r.Group != "" || r.Worsened || r.Declined) && !r.Reused {
 				rows = append(rows, r)
 			}
 		}
@@ -240,7 +240,8 @@ func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) 
 		own := slices.DeleteFunc(stops, func(stop Stop) bool { return stop.Reason == Blocked })
 		r.Worsened = r.Worsened && len(own) >= minKeys
 		// Keys that wait or die in steady numbers are not filtered on purpose.
-		r.Steady = r.Steady && len(r.Reasons) > 0 && slices.Contains([]string{Consumed, NoGroup, Filtered}, r.Reasons[0].Reason)
+		isFiltered := len(r.Reasons) > 0 && slices.Contains([]string{Consumed, NoGroup, Filtered}, r.Reasons[0].Reason)
+		r.Steady, r.Declined = r.Steady && isFiltered, r.Declined && isFiltered
 	}
 	for i := range funnels {
 		funnels[i].chooseHeadline()
@@ -248,16 +249,22 @@ func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) 
 	return nil
 }
 
-// Repeated returns the sampled keys that have reached a row's step more than once, oldest first.
-func (s *Survey) Repeated(r *Row) (stops []Stop) {
-	for _, p := range s.measure(r.link).passages {
-		if p.repeated {
-			stop := s.stopOf(r.link, p)
+// Repeated returns the keys that have reached a row's step more than once, oldest first. It takes a denser sample, of only that link,
+// and reports whether that has every key.
+func (s *Survey) Repeated(ctx context.Context, r *Row) (stops []Stop, isExact bool, err error) {
+	own, err := readLink(ctx, s.source, r.link, Period{s.q.FromMicros, s.endMicros})
+	if err != nil {
+		return nil, false, err
+	}
+	m := own.measure(r.link)
+	for _, p := range m.passages {
+		if p.times > 1 && p.AppendedMicros < s.q.ToMicros {
+			stop := own.stopOf(r.link, p)
 			stop.Reason = Twice
 			stops = append(stops, stop)
 		}
 	}
-	return stops
+	return stops, own.isExact(m), nil
 }
 
 // History reads the history of a row's link until now, and corrects the row by it. The range alone may show neither how the step
@@ -268,7 +275,7 @@ func (s *Survey) History(ctx context.Context, r *Row) (*History, error) {
 		return nil, err
 	}
 	h.UsualMicros = max(h.UsualMicros, r.UsualMicros)
-	r.pace, r.DelayMicros, r.Steady = h.Pace, h.DelayMicros, h.Habit == PassesSome
+	r.pace, r.DelayMicros, r.Steady = h.Pace, h.DelayMicros, h.Habit == PassesSome && h.StillSinceMicros == 0
 	return h, nil
 }
 

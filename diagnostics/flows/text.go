@@ -1,6 +1,7 @@
 package flows
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -109,6 +110,8 @@ func (f *Funnel) Localize(l catalog.Locale) {
 		code = "twice"
 	case r.MainReason() == Underway:
 		code = "late"
+	case r.Declined:
+		code = "declined"
 	case r.Steady:
 		code = "usual"
 	case r.Missing > 0 && !r.Exact:
@@ -125,6 +128,8 @@ func (f *Funnel) Localize(l catalog.Locale) {
 	default:
 		code = "complete"
 	}
-	f.Text = Section.Text(l, code, catalog.Values("start", f.Rows[0].Step.String(), "from", r.From.String(), "step", r.Step.String(),
+	shift := cmp.Or(r.Shift, &Shift{})
+	f.Text = Section.Text(l, code, catalog.Values("before", shift.Before, "after", shift.After, "at", shift.AtMicros,
+		"start", f.Rows[0].Step.String(), "from", r.From.String(), "step", r.Step.String(),
 		"delay", r.DelayMicros, "arrived", r.Share, "missing", r.Missing, "keys", r.Keys, "share", float64(r.Missing)/float64(max(r.Keys-r.Underway-r.Unknown, 1))))
 }

@@ -24,6 +24,8 @@ type Watcher struct {
 	// Broken and Repeating have the faults of the last result. They are remembered because their good time leaves the watched time first.
 	Broken    []Breakage `json:"broken"`
 	Repeating []Breakage `json:"repeating"`
+	// Declining has the links that filter, and pass on less than they used to.
+	Declining []Breakage `json:"declining"`
 	// Links has the links of the last result whose keys identify single cases.
 	Links         []WatchedLink `json:"links"`
 	CheckedMicros int64         `json:"checkedMicros"` // the time of that result
@@ -54,6 +56,9 @@ func (w *Watcher) Findings() (all []findings.Finding) {
 	for i := range w.Repeating {
 		all = append(all, w.Repeating[i].RepetitionFinding())
 	}
+	for i := range w.Declining {
+		all = append(all, w.Declining[i].DeclineFinding())
+	}
 	for i := range all {
 		all[i].Stale = w.Stale
 	}
@@ -61,7 +66,7 @@ func (w *Watcher) Findings() (all []findings.Finding) {
 }
 
 // HasFaults reports whether there are findings.
-func (w *Watcher) HasFaults() bool { return len(w.Broken)+len(w.Repeating) > 0 }
+func (w *Watcher) HasFaults() bool { return len(w.Broken)+len(w.Repeating)+len(w.Declining) > 0 }
 
 // Watch brings the faulty links up to a time. A link stays broken until its keys have arrived, or are older than WatchedTime.
 func (w *Watcher) Watch(ctx context.Context, source Source, judge Judge, now time.Time) error {
@@ -78,7 +83,12 @@ func (w *Watcher) Watch(ctx context.Context, source Source, judge Judge, now tim
 	if err != nil {
 		return err
 	}
-	*w = Watcher{Broken: broken, Repeating: s.findRepeating(s.suspects(w.Repeating)), Links: s.watchedLinks(broken), CheckedMicros: q.NowMicros}
+	declining, err := s.findDeclining(ctx, judge, broken)
+	if err != nil {
+		return err
+	}
+	*w = Watcher{Broken: broken, Declining: declining,
+		Repeating: s.findRepeating(s.suspects(w.Repeating)), Links: s.watchedLinks(broken), CheckedMicros: q.NowMicros}
 	return nil
 }
 
@@ -186,7 +196,7 @@ func (b *Breakage) describe(s *Survey, keys, faulty int, lastMicros int64) {
 	l := b.Link
 	b.From, b.To, b.Group, b.Candidates, b.Fields, b.NextFields = l.From, l.To, l.Group, l.Candidates, l.Fields, l.NextFields
 	b.Exact, b.Keys, b.Lost = s.isExact(s.measure(l)), keys, faulty
-	b.CountedMicros, b.LastMicros = max(b.SinceMicros, s.q.FromMicros), lastMicros
+	b.CountedMicros, b.LastMicros, b.CheckedMicros = max(b.SinceMicros, s.q.FromMicros), lastMicros, s.q.NowMicros
 }
 
 // hasFaded reports whether a fault's start has left the watched time, and what remains of it is normal.

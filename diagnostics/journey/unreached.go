@@ -48,14 +48,18 @@ type UnreachedStep struct {
 	// Values holds the fields that the texts are rendered from.
 	Values map[string]string `json:"values"`
 	Text   string            `json:"text"` // the result in one sentence
-	Next   string            `json:"next"` // what to do; empty unless the step was missed
+	Next   string            `json:"next"` // what to do; empty unless the key is overdue
 	Page   string            `json:"page"` // console path of the flow's list of stopped keys
 }
 
 // Localize implements catalog.Localizer.
 func (u *UnreachedStep) Localize(l catalog.Locale) {
-	u.Text = verdict.Section.Text(l, "unreached."+u.State, u.Values)
-	if u.State == StepMissed {
+	code := "unreached." + u.State
+	if u.Values["overdue"] != "" {
+		code = "unreached.overdue"
+	}
+	u.Text = verdict.Section.Text(l, code, u.Values)
+	if u.State == StepMissed || u.Values["overdue"] != "" {
 		u.Next = verdict.Section.Text(l, "unreached.next", u.Values)
 	}
 }
@@ -80,9 +84,15 @@ func Unreached(stops []Stop, f *Flows) (all []UnreachedStep) {
 		stop := &stops[len(stops)-1-i] // of several messages that lead to one step, the newest counts
 		for k := range f.Links {
 			l := &f.Links[k]
-			isKnown := func(other lead) bool { return slices.Contains(other.Link.FollowUp().In, l.Link.To) }
-			if stop.leadsTo(l.Link) && !hasAny(stops, l.Link.FollowUp().In...) && !slices.ContainsFunc(leads, isKnown) {
+			if !stop.leadsTo(l.Link) || hasAny(stops, l.Link.FollowUp().In...) {
+				continue
+			}
+			known := slices.IndexFunc(leads, func(other lead) bool { return slices.Contains(other.Link.FollowUp().In, l.Link.To) })
+			switch {
+			case known < 0:
 				leads = append(leads, lead{l, stop})
+			case l.Reliable && !leads[known].Reliable: // of the inputs of a join, this one shows that the step is due
+				leads[known] = lead{l, stop}
 			}
 		}
 	}
@@ -151,8 +161,12 @@ func (f *Flows) describe(l *flows.WatchedLink, stop *Stop, stops []Stop, arrival
 		u.State = StepOptional
 	case len(unfinished) > 0:
 		u.State, u.Values["groups"] = StepUnconsumed, strings.Join(unfinished, ", ")
-	case f.isUnderway(l, stop, consumed):
+	// A key is missed only if it was already overdue when the link was measured, because the step may have slowed down since.
+	case f.isUnderway(l, stop, consumed, max(f.CheckedMicros, f.NowMicros-maxCheckDelay.Microseconds())):
 		u.State = StepUnderway
+		if !f.isUnderway(l, stop, consumed, f.NowMicros) {
+			u.Values["overdue"] = "true"
+		}
 	case isUncertain || l.Share < 0 || needsConsumer && len(consumed) == 0:
 		u.State = StepUnknown
 	default:
@@ -172,12 +186,10 @@ func (f *Flows) describe(l *flows.WatchedLink, stop *Stop, stops []Stop, arrival
 	return u
 }
 
-// isUnderway reports whether a key may still arrive by itself. A key is overdue only if it already was when the link was measured,
-// because the step may have slowed down since.
-func (f *Flows) isUnderway(l *flows.WatchedLink, stop *Stop, groups []string) bool {
-	measured := max(f.CheckedMicros, f.NowMicros-maxCheckDelay.Microseconds())
+// isUnderway reports whether a key could still arrive by itself at a time.
+func (f *Flows) isUnderway(l *flows.WatchedLink, stop *Stop, groups []string, atMicros int64) bool {
 	wasJustDelivered := slices.ContainsFunc(stop.holdings, func(h holding) bool {
 		return slices.Contains(groups, h.group) && h.from+l.UsualMicros > f.NowMicros
 	})
-	return wasJustDelivered || l.IsUnderway(stop.visible.AppendedMicros, measured)
+	return wasJustDelivered || l.IsUnderway(stop.visible.AppendedMicros, atMicros)
 }

@@ -51,6 +51,11 @@ func TestUnreached(t *testing.T) {
 		"the other branch":         {func(s *scene) { addBranch(s); s.messages = append(s.messages, sent("B", "refused", 2*second)) }, ""},
 		"a join":                   {addJoin, "booked:missed"},
 		"a join of two sources":    {func(s *scene) { addJoin(s); s.Links = s.Links[1:] }, "shipped:blocked"},
+		"a join of which one input is optional": {func(s *scene) {
+			optional := link("paid", "booked")
+			optional.Share, optional.Reliable = 0.8, false
+			s.Links = append([]flows.WatchedLink{optional}, s.Links...)
+		}, "booked:missed"},
 		"a scheduled follow-up": {func(s *scene) {
 			m := sent("B", "SCHEDULE_TOPIC_XXXX", 2*second)
 			m.Timing, m.RealTopic = trail.TimingParked, "booked"
@@ -66,7 +71,7 @@ func TestUnreached(t *testing.T) {
 		var got []string
 		for _, u := range Unreached(j.Stops, &s.Flows) {
 			got = append(got, fmt.Sprint(u.Step, ":", u.State))
-			if !strings.Contains(u.Text, u.Step.Topic) || (u.Next != "") != (u.State == StepMissed) {
+			if !strings.Contains(u.Text, u.Step.Topic) || (u.Next != "") != (u.State == StepMissed || name == "not overdue when checked") {
 				t.Errorf("%s: got %+v", name, u)
 			}
 		}

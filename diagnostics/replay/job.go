@@ -37,6 +37,8 @@ type Job struct {
 	Subscriptions []inspect.Subscription `json:"subscriptions"`
 	// Handled is the last message that Counts includes.
 	Handled cursor `json:"handled"`
+	// Tried has the IDs of the later messages that Counts includes, because they were delivered as a trial.
+	Tried []string `json:"tried,omitempty"`
 }
 
 // A cursor is a position in a selection.

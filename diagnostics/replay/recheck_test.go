@@ -10,15 +10,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // A flow is a cluster in which a message's key arrives in the next step as soon as the message is replayed.
 type flow struct {
 	*cluster
-	arrivals map[int64]time.Time // by position, of the keys that arrive by themselves
-	isFaulty bool                // replayed keys do not arrive either
+	arrivals   map[int64]time.Time       // by position, of the keys that arrive by themselves
+	isFiltered func(position int64) bool // if not nil, whether a key does not arrive even after a replay
 }
 
 func (f *flow) Select(_ context.Context, q *trail.Selection, _ *trail.Message) (all []trail.Message, _ error) {
@@ -29,7 +28,7 @@ func (f *flow) Select(_ context.Context, q *trail.Selection, _ *trail.Message) (
 	f.locked(func() {
 		all = slices.DeleteFunc(slices.Clone(f.messages), func(m trail.Message) bool {
 			at, arrives := f.copies[m.Position]
-			if !arrives || f.isFaulty {
+			if !arrives || f.isFiltered != nil && f.isFiltered(m.Position) {
 				at, arrives = f.arrivals[m.Position]
 			}
 			return arrives && !at.After(until) || q.IDs != nil && !slices.Contains(q.IDs, m.ID)
@@ -92,21 +91,21 @@ func TestAReplayWaitsForKeysThatAreUnderway(t *testing.T) {
 	})
 }
 
-func TestAReplayStopsUnlessAFirstKeyArrives(t *testing.T) {
-	for isFaulty, want := range map[bool]string{false: "done 90", true: "stopped trial-stopped 1"} {
+// The flow has no history, so the step may filter.
+func TestAReplayStopsUnlessAKeyOfItsTrialArrives(t *testing.T) {
+	for want, isFiltered := range map[string]func(int64) bool{
+		"done 90":                  func(position int64) bool { return position < 30 || position%5 != 2 },
+		"stopped trial-stopped 15": func(int64) bool { return true }, // five of the twenty are no longer stored
+	} {
 		synctest.Test(t, func(t *testing.T) {
-			f := &flow{cluster: newCluster(100), isFaulty: isFaulty}
+			f := &flow{cluster: newCluster(100), isFiltered: isFiltered}
 			f.trial = "acknowledged"
 			f.start(t, Trying, 100)
-			f.after(t, 10*time.Minute, want)
+			time.Sleep(time.Second)
+			f.locked(func() { f.leader = 1 })
+			if j := f.after(t, 10*time.Minute, want); j.Counts.Replayed != int64(len(f.copies)) || j.Selected != 100 || j.Incomplete {
+				t.Errorf("got %+v", j.Replay)
+			}
 		})
-	}
-}
-
-func TestAStepThatFiltersGetsMoreTrials(t *testing.T) {
-	for share, want := range map[float64]int64{0.96: 1, 0.8: 2, 0.5: 5, 0.01: maxTrials} {
-		if got := trialsFor(&flows.History{Habit: flows.Unsettled, Share: share}); got != want {
-			t.Errorf("with a share of %v, got %d, want %d", share, got, want)
-		}
 	}
 }

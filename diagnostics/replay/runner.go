@@ -5,16 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/registry"
-	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/tracing/trail"
-	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 const (
@@ -127,7 +124,9 @@ func (w *work) step(ctx context.Context) (time.Duration, error) {
 		if all.Behind {
 			return 0, errBehind
 		}
-		w.remaining = slices.DeleteFunc(all.Messages, func(m trail.Message) bool { return cursorOf(&m).compare(j.Handled) <= 0 })
+		w.remaining = slices.DeleteFunc(all.Messages, func(m trail.Message) bool {
+			return cursorOf(&m).compare(j.Handled) <= 0 || slices.Contains(j.Tried, m.ID)
+		})
 		selected := j.Counts.Sum() + int64(len(w.remaining))
 		// The messages that have left the selection may have been delivered after the progress was last saved.
 		hasShrunk := j.Counts.Sum() > 0 && (selected < j.Selected || j.Incomplete)
@@ -184,112 +183,6 @@ func (w *work) advance(outcomes []string) {
 	}
 }
 
-// startTrial passes over the messages that cannot be replayed, and delivers the first that can.
-func (w *work) startTrial(ctx context.Context) error {
-	outcomes, err := w.sendNext(ctx, min(len(w.remaining), inspect.MaxReplayBatch), true)
-	if err != nil {
-		return err
-	}
-	first := slices.IndexFunc(outcomes, func(o string) bool { return o == inspect.ReplayReady || o == inspect.ReplayDone })
-	if first < 0 {
-		w.advance(outcomes)
-		return nil
-	}
-	w.advance(outcomes[:first])
-	id := w.remaining[0].ID
-	if stored, err := w.deliver(ctx, 1); stored == 0 {
-		return err
-	}
-	w.job.TrialID = id
-	return w.save(ctx, func(*Job) {})
-}
-
-// awaitTrial waits for the next check of the trial, unless a user ends the trial first. It then continues the job if the
-// group has consumed the first message, and stops it if the group has failed to.
-func (w *work) awaitTrial(ctx context.Context) error {
-	for end := time.Now().Add(w.trialInterval); time.Now().Before(end); {
-		if j, _ := Get(w.Registry.Current(), w.job.ID); j.State != Trying || !sleep(ctx, pollInterval) {
-			return nil
-		}
-	}
-	life, err := w.Trail.Lifecycle(ctx, w.job.TrialID)
-	if err != nil {
-		return err
-	}
-	switch consumed, failed := trialResult(&life, &w.job); {
-	case failed:
-		return w.end(ctx, Stopped, CauseTrialFailed, "")
-	case consumed && w.job.Request.Selection.By == SelectUnfollowed:
-		return w.awaitTrialKey(ctx)
-	case consumed:
-		return w.save(ctx, func(j *Job) { j.State = Running })
-	}
-	return nil
-}
-
-// awaitTrialKey continues a replay of stopped keys once the first key has reached the next step, and stops it if the key does not.
-// The group may be the wrong one or still faulty, and one message is then the least harm.
-func (w *work) awaitTrialKey(ctx context.Context) error {
-	if w.trialConsumed.IsZero() {
-		w.trialConsumed, w.trialInterval = time.Now(), 0
-	}
-	h, err := w.history(ctx, &w.job)
-	if err != nil {
-		return err
-	}
-	c, err := w.recheck(ctx, &w.job, h, []trail.Message{{ID: w.job.TrialID}})
-	if err != nil {
-		return err
-	}
-	switch {
-	case !c.stopped[w.job.TrialID]:
-		return w.save(ctx, func(j *Job) { j.State = Running })
-	case h.IsUnderway(w.trialConsumed.UnixMicro(), c.at.UnixMicro()):
-		return nil
-	case w.job.Counts.Replayed < trialsFor(h) && len(w.remaining) > 0:
-		w.job.TrialID, w.trialConsumed = "", time.Time{}
-		return w.save(ctx, func(*Job) {})
-	}
-	return w.end(ctx, Stopped, CauseTrialStopped, "")
-}
-
-// maxTrials limits the messages that are delivered before any of their keys has arrived.
-const maxTrials = 10
-
-// trialsFor returns how many keys must fail to arrive before that is unlikely to be the step's usual filtering.
-func trialsFor(h *flows.History) int64 {
-	const chance = 0.05
-	if h.Habit == flows.PassesAll {
-		return 1
-	}
-	trials := int64(1)
-	for trials < maxTrials && math.Pow(1-h.Share, float64(trials)) > chance {
-		trials++
-	}
-	return trials
-}
-
-// trialResult reports whether the group has consumed the copy that a job stored, and whether it has failed on it.
-func trialResult(life *trail.Lifecycle, j *Job) (consumed, failed bool) {
-	var trial *trail.Message
-	for i := range life.Messages {
-		m := &life.Messages[i]
-		switch {
-		case m.Owner() != j.Group:
-		case m.ResentFrom != "" && (m.Replay() == j.ID || m.Replay() == "" && m.AppendedMicros > j.Handled.Micros):
-			trial, failed = m, false // a dead letter's copy does not name the replay
-		case trial != nil && m.ResentFrom == "":
-			failed = true // a retry or dead letter follows
-		}
-	}
-	if trial == nil {
-		return false, failed
-	}
-	c := fate.Copy{Events: new(fate.Reader).Events(life, j.Group, trial)}
-	h := c.History()
-	return h.Consumed(), failed || h.Returned.Kind != 0
-}
-
 func (w *work) end(ctx context.Context, state, cause, detail string) error {
 	return w.save(ctx, func(j *Job) { j.State, j.Cause, j.Detail = state, cause, detail })
 }
@@ -299,7 +192,7 @@ func (w *work) save(ctx context.Context, change func(*Job)) error {
 	_, err := update(ctx, w.Registry, w.job.ID, func(j *Job) error {
 		if w.job.Handled.compare(j.Handled) >= 0 { // another leader may have got further
 			j.Handled, j.Counts, j.Selected = w.job.Handled, w.job.Counts, w.job.Selected
-			j.TrialID, j.Incomplete = w.job.TrialID, w.job.Incomplete
+			j.TrialID, j.Tried, j.Incomplete = w.job.TrialID, w.job.Tried, w.job.Incomplete
 		}
 		if j.Active() {
 			change(j)

@@ -120,7 +120,7 @@ const (
 const (
 	CauseUser         = "user"          // a user stopped it
 	CauseTrialFailed  = "trial-failed"  // the group failed to consume the first message
-	CauseTrialStopped = "trial-stopped" // the group consumed the first message, but its key did not reach the next step
+	CauseTrialStopped = "trial-stopped" // the group consumed the trial, but no key of it reached the next step
 	CauseFailed       = "failed"        // it cannot continue
 	CauseUnderway     = "underway"      // the keys of the next messages may still arrive
 	CauseRetrying     = "retrying"      // a step has failed and is being repeated

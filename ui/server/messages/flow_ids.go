@@ -33,7 +33,7 @@ func (s *Stopped) Notes() (notes []api.FlowNote) {
 	if s.expired > 0 {
 		notes = append(notes, api.NewFlowNote("values-expired", "keys", s.expired))
 	}
-	if s.reason == flows.Twice && !s.Row.Exact {
+	if s.isSample {
 		notes = append(notes, api.NewFlowNote("twice-sample"))
 	}
 	return append(notes, unindexedNotes(&s.Row)...)

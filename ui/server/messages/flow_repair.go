@@ -26,6 +26,8 @@ func advise(c *call.Call, found *Stopped, isGroupNamed bool, list *api.StoppedKe
 	}
 	switch {
 	case repair.Usual == 0:
+	case h.Habit == flows.PassesSome && h.StillSinceMicros > 0:
+		note("advice-still", "share", h.Share, "since", h.StillSinceMicros)
 	case h.Habit == flows.PassesSome:
 		note("advice-usual", "share", h.Share, "since", h.FromMicros)
 	default:

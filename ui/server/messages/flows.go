@@ -149,9 +149,10 @@ type Stopped struct {
 	Matching []flows.Stop // those with the requested reason
 	Coverage trail.Coverage
 
-	reason  string // the requested one
-	values  *call.IDReader
-	expired int // values that the log no longer has
+	reason   string // the requested one
+	isSample bool   // All lacks some keys
+	values   *call.IDReader
+	expired  int // values that the log no longer has
 }
 
 // FindStopped checks every key of a link.
@@ -198,8 +199,13 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 		return out, flowFailed(out.Ctx, err)
 	}
 	if reason == flows.Twice {
-		out.All, out.Coverage = out.Survey.Repeated(&out.Row), out.Survey.Coverage
-	} else if out.All, out.Coverage, err = out.Survey.Stopped(out.Ctx, judgeOf(c), &out.Row, c.Progress); err != nil {
+		var isExact bool
+		out.All, isExact, err = out.Survey.Repeated(out.Ctx, &out.Row)
+		out.Coverage, out.isSample = out.Survey.Coverage, !isExact
+	} else {
+		out.All, out.Coverage, err = out.Survey.Stopped(out.Ctx, judgeOf(c), &out.Row, c.Progress)
+	}
+	if err != nil {
 		return out, flowFailed(out.Ctx, err)
 	}
 	out.reason = reason
@@ -245,10 +251,12 @@ func summaryOf(found *Stopped) api.FlowNote {
 	}
 	code, keys := "stopped", len(found.All)-counts[flows.Underway]-counts[flows.Unknown]
 	switch {
-	case found.reason == flows.Twice && r.Exact:
-		code = "twice-keys"
-	case found.reason == flows.Twice:
+	case found.isSample:
 		code = "twice-keys-sampled"
+	case found.reason == flows.Twice:
+		code = "twice-keys"
+	case found.reason == flows.Underway:
+		code, keys = "underway-keys", counts[flows.Underway]
 	case keys == 0 && (counts[flows.Unknown] > 0 || r.Unindexed.Earlier > 0):
 		code = "stopped-unknown"
 	case keys == 0:

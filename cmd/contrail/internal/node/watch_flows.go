@@ -22,8 +22,9 @@ const (
 	watchTimeout  = time.Minute
 	// After a slow look, the pause is this many times as long, up to maxWatchPause. That bounds the share of the CPU. Looks are slow
 	// after a start for other reasons, so the pause is also at most a quarter of the time since.
-	watchCost     = 100
-	maxWatchPause = 5 * time.Minute
+	watchCost       = 100
+	faultyWatchCost = 20
+	maxWatchPause   = 5 * time.Minute
 )
 
 // startWatchingFlows looks for the steps that have stopped following. The leader of the meta group does that for all consoles, even if
@@ -51,7 +52,11 @@ func (n *node) startWatchingFlows(ctx context.Context) {
 				n.publishFlows(w)
 			} else if began := time.Now(); began.After(next) && n.areFlowsWanted() {
 				n.watchFlows(ctx, &w)
-				next = time.Now().Add(max(watchInterval, min(watchCost*time.Since(began), time.Since(started)/4, maxWatchPause)))
+				cost := time.Duration(watchCost)
+				if w.HasFaults() { // someone is probably watching the counts
+					cost = faultyWatchCost
+				}
+				next = time.Now().Add(max(watchInterval, min(cost*time.Since(began), time.Since(started)/4, maxWatchPause)))
 			}
 			select {
 			case <-ctx.Done():

@@ -27,6 +27,7 @@ export const flows = {
   truncated: 'Only the first 100 steps are shown. Choose a later topic to see the rest.',
   producer: 'producer',
   evidence: { client: 'same client', name: 'by name', timing: 'by timing' } as Record<string, string>,
+  unproven: 'maybe',
   unknownGroup: 'unknown',
   candidates: (n: number) => counted(n, 'candidate'),
   reachedOf: (n: string, of: string) => `${n} of ${of} in the previous step`,

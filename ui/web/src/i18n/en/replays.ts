@@ -87,7 +87,7 @@ export const replays = {
     'trial-failed': () => 'Stopped: the group failed to consume the first message',
     failed: (error) => `Stopped: ${error}`,
     'trial-stopped': () =>
-      'Stopped: the key of the first message did not arrive. Check that this is the right group, and that it is fixed',
+      'Stopped: no key of the trial has arrived. Check that this is the right group, and that it is fixed',
     underway: () => 'Waiting for keys that may still arrive',
     retrying: (error) => `Delayed: ${error}`,
   } as Record<string, (detail: string) => string>,

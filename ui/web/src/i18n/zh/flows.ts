@@ -25,6 +25,7 @@ export const flows: typeof en = {
   truncated: '仅显示前 100 个步骤。选择靠后的主题可查看其余步骤。',
   producer: '生产者',
   evidence: { client: '同一客户端', name: '依据名称', timing: '依据时间' },
+  unproven: '可能',
   unknownGroup: '未知',
   candidates: (n) => `${n} 个候选`,
   reachedOf: (n, of) => `上一步的 ${of} 个中有 ${n} 个到达`,

@@ -73,7 +73,7 @@ export const replays: typeof en = {
     user: (by) => `已被 ${by} 停止`,
     'trial-failed': () => '已停止：试投的消息消费失败',
     failed: (error) => `已停止：${error}`,
-    'trial-stopped': () => '已停止：第一条消息的 Key 未到达下一步。请确认消费组是否正确、问题是否已修复',
+    'trial-stopped': () => '已停止：试投消息的 Key 均未到达下一步。请确认消费组是否正确、问题是否已修复',
     underway: () => '正在等待可能仍会到达的 Key',
     retrying: (error) => `暂时受阻：${error}`,
   },

@@ -17,7 +17,8 @@ const asPercent = (share: number): string => percent(share * 1e6, 1e6)
 export function FunnelView({ funnel: { rows, headline, text, truncated }, isSelected, select }: Props): ReactNode {
   const w = useT().flows
   const reason = mainReason(rows[headline])
-  const worst = reason || (rows[headline].missing > 0 && !rows[headline].steady) ? rows[headline] : undefined
+  const { missing, steady, exact } = rows[headline]
+  const worst = reason || (missing > 0 && !(steady && exact)) ? rows[headline] : undefined
   const guides = treeGuides(rows.map((r) => r.depth))
   const name = w.from(stepName(rows[0].step))
   return (
@@ -143,7 +144,9 @@ function Performer({ row: r }: { row: FunnelRow }): ReactNode {
     ? [<GroupName key="" name={r.group} />, w.evidence[r.groupEvidence]]
     : r.depth === 0
       ? [r.producer, r.producer && w.producer]
-      : [`? ${w.unknownGroup}`, r.candidates.length > 0 && w.candidates(r.candidates.length)]
+      : r.candidates.length === 1
+        ? [<GroupName key="" name={r.candidates[0]} />, w.unproven]
+        : [`? ${w.unknownGroup}`, r.candidates.length > 0 && w.candidates(r.candidates.length)]
   return (
     <>
       {who} <span className="dim proof">{why}</span>
