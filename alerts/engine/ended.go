@@ -37,7 +37,7 @@ const (
 	minSilence = 6 * time.Minute
 )
 
-// A rhythm is what the evaluations have shown of the timing of an alert's events. It is not stored.
+// A rhythm records the observed timing of an alert's events. It is not stored.
 type rhythm struct {
 	longestGap   int64 // between two events, in ms; 0 until there have been two
 	successSince int64 // the first evaluation after the last event that saw enough successes, in Unix ms; 0 if none has
@@ -71,7 +71,7 @@ func (a *Alarm) followPresent(p present) {
 // judgeSilence marks the problem as ended if the time since its last event is evidence of that, and as quiet otherwise.
 func (a *Alarm) judgeSilence(at int64) {
 	r, silence := a.rhythm, at-a.LastEvent
-	// A delivery that has failed is counted only when it is retried, so an apparent success must stand for a while.
+	// A delivery that has failed is counted only when it is retried, so an apparent success must last for a while.
 	hasSuccesses := r.successSince != 0 && at-r.successSince >= currentWindow.Milliseconds()
 	hasRecovered := hasSuccesses && silence > gapsWithSuccesses*r.longestGap
 	isLongSilent := r.longestGap > 0 && silence > max(gapsInSilence*r.longestGap, minSilence.Milliseconds())

@@ -273,7 +273,7 @@ func printReplays(w io.Writer, all ...api.Replay) {
 		case r.Cause == replay.CauseTrialFailed:
 			notes = append(notes, "the group failed to consume the first message, "+r.TrialID)
 		case r.Cause == replay.CauseTrialStopped:
-			notes = append(notes, "no key of the trial, which began with "+r.TrialID+", has arrived: check that this is the right group, and that it is fixed")
+			notes = append(notes, "no key of the trial, which started with "+r.TrialID+", has arrived: check that this is the right group, and that it is fixed")
 		case r.Cause == replay.CauseUnderway:
 			notes = append(notes, "waiting for keys that may still arrive")
 		case r.Cause != "":

@@ -843,8 +843,8 @@ step-declined:
   en: "Only {after:percent} of the keys in {from} from {counted:time} to {last:time} reached {next}, down from {before:percent}."
   zh: "{counted:time} 至 {last:time}，{from} 中只有 {after:percent} 的 Key 到达 {next}，此前为 {before:percent}。"
 step-fewer:
-  en: "That is about {lost:count|key|keys} fewer than usual, of {keys:number}."
-  zh: "在 {keys:number} 个 Key 中，比平时少约 {lost:number} 个。"
+  en: "That is about {lost:count|key|keys} fewer than usual, of {keys:number}, as of {checked:time}."
+  zh: "截至 {checked:time}，在 {keys:number} 个 Key 中，比平时少约 {lost:number} 个。"
 step-check-decline:
   en: "Check whether the consumer or the messages changed at that time. If the consumer is at fault, open the flow to list the keys."
   zh: "请检查消费者或消息在当时是否有变化。如果是消费者的问题，请打开流程以列出这些 Key。"

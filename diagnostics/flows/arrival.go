@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// An Arrival says whether one key has reached a link's later step.
+// An Arrival is the result of searching for one key in a link's later step.
 type Arrival int
 
 // Values of Arrival.

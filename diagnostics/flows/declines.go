@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// A step that filters can break too. Its lost keys cannot be told from the filtered ones, but their number and their time can.
+// A step that filters can break too. Lost keys look like filtered ones, but the share shows how many were lost and when.
 
 const (
 	// minDecline is the part of its best share that such a step must have lost.

@@ -10,26 +10,26 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A Habit says what a link has done with its keys so far.
+// A Habit classifies the share of keys that a link has passed on.
 type Habit int
 
 // Habits.
 const (
 	PassesAll  Habit = iota // nearly every key has arrived, at least for a while
 	PassesSome              // the same share has arrived throughout
-	Unsettled               // the share has changed without ever being nearly all, or there are too few keys to tell
+	Unsettled               // the share has changed without ever being nearly all, or the sample is too small
 )
 
 const (
 	// minHeldRun is the number of missing keys since an instance fell silent from which it may be stuck.
 	minHeldRun = 5
-	// minRecurring is the number of keys from which something is no accident.
+	// minRecurring is the number of keys that makes a pattern.
 	minRecurring = 3
 	// A sample of a longer time is too sparse to show a queue that has formed recently.
 	maxPaceRange = 3 * time.Hour
 )
 
-// A History is what a sample shows about one link, from before a time until now. It decides whether a replay is safe.
+// A History summarizes a sample of one link up to the present. It decides whether a replay is safe.
 type History struct {
 	Pace
 	Habit      Habit
@@ -208,7 +208,7 @@ func stuckSince(all, arrived []passage) int64 {
 }
 
 // MayBeHeld reports whether nothing shows that a key is lost, rather than waiting inside the application. A pool or an outbox that
-// stands still looks exactly like a handler that drops everything, until a newer key arrives.
+// is stuck looks exactly like a handler that drops everything, until a newer key arrives.
 func (h *History) MayBeHeld(storedMicros int64) bool {
 	isBehindStuck := h.stuckMicros > 0 && storedMicros > h.stuckMicros
 	return storedMicros > h.newestMicros || isBehindStuck || storedMicros+h.catchUpMicros > h.nowMicros

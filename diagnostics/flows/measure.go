@@ -165,7 +165,7 @@ func (x *index) follow(l *Link, m *seen, n name) passage {
 	return p
 }
 
-// timesIn counts a key's messages in a link's two steps. Each tag of the later step counts as an event of its own.
+// timesIn counts a key's messages in a link's two steps. Each tag of the later step counts as a separate event.
 func timesIn(l *Link, ofKey []*seen) (earlier, most int) {
 	if len(ofKey) < 3 { // too few for a repetition
 		return 1, 1

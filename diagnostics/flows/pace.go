@@ -22,7 +22,7 @@ const (
 	lateOneIn = 20
 )
 
-// A Pace says how long a link's keys take at present.
+// A Pace holds the current delays of a link's keys.
 type Pace struct {
 	UsualMicros int64 `json:"usualMicros"` // the time that every key is given
 	// LateFromMicros is 0 unless late keys are still arriving. The keys that were stored since then may be queued behind those.
@@ -141,8 +141,8 @@ func quietMicros(late []passage) int64 {
 	return min(max(3*pause, minQuiet.Microseconds()), maxQuiet.Microseconds())
 }
 
-// deliveredOnce returns the passages that have arrived without a retry or a replay. The others are late for a reason of their own,
-// and say nothing about the keys behind them.
+// deliveredOnce returns the passages that have arrived without a retry or a replay. The others were delayed individually,
+// so they are no evidence of a queue.
 func (s *Survey) deliveredOnce(l *Link, all []passage) []passage {
 	return slices.DeleteFunc(slices.Clone(all), func(p passage) bool {
 		return p.state != reached || slices.ContainsFunc(p.redeliveredTo, l.maySend)
@@ -183,7 +183,7 @@ func (s *Survey) readRedeliveries(ctx context.Context, links []*Link) error {
 	})
 }
 
-// markRedelivered gives the usual time again to the stops whose messages have just been retried or replayed.
+// markRedelivered marks the stops whose messages have just been retried or replayed as underway.
 func (s *Survey) markRedelivered(ctx context.Context, r *Row, stops []Stop) error {
 	recent := map[string]bool{}
 	err := s.source.Redeliveries(ctx, s.q.NowMicros-r.pace.UsualMicros, s.q.NowMicros, []string{r.From.Topic}, func(copied *trail.Message) {

@@ -98,14 +98,14 @@ func (s *Survey) readHandlers(ctx context.Context, wanted []*seen) error {
 	return err
 }
 
-// origins has what the sample shows about producers.
+// origins describes the producers in the sample.
 type origins struct {
 	producers sender.Producers
 	// deferred has the scheduled and half messages by ID. Only they have the producer and the time of the send.
 	deferred map[string]*seen
 }
 
-// undeliveredOf returns what a sample keeps of a scheduled or half message, apart from its keys.
+// undeliveredOf returns the sampled fields of a scheduled or half message, apart from its keys.
 func undeliveredOf(m *trail.Message) *seen {
 	return &seen{Message: trail.Message{ID: m.ID, Topic: m.Destination(), Tag: m.Tag, AppendedMicros: m.AppendedMicros,
 		ProducerGroup: m.ProducerGroup, ProducerClient: m.ProducerClient, ProducerAddr: m.ProducerAddr}}

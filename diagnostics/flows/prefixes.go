@@ -23,7 +23,7 @@ type change struct {
 	isProven bool // by values that cannot be equal by chance, or by the consumer that performs the step
 }
 
-// forms holds the suggested changes, and maps each form of a value to the one that stands for all of them.
+// forms holds the suggested changes, and maps each form of a value to its canonical form.
 type forms struct {
 	changes   []*change
 	keys      map[string]string
@@ -31,13 +31,13 @@ type forms struct {
 	redundant map[changeBetween]bool // the changes between keys whose messages also share a business ID
 }
 
-// first returns the hash that stands for all forms of a value.
+// first returns the hash of a value's canonical form.
 func (f *forms) first(hash int64) int64 { return cmp.Or(f.hashes[hash], hash) }
 
 // firstKey is like first for a key.
 func (f *forms) firstKey(key string) string { return cmp.Or(f.keys[key], key) }
 
-// keyHasher compares keys in memory, also on a node without the index of business IDs. Its key is no secret.
+// keyHasher compares keys in memory, also on a node without the index of business IDs. Its key is public.
 var keyHasher, _ = trail.NewIDHasher(make([]byte, 16))
 
 // findFormsOfIDs finds the changes in a census of business IDs, and merges the forms of each value in it.
@@ -70,7 +70,7 @@ func (s *Survey) findFormsOfKeys() {
 	}
 }
 
-// merge records some changes, and returns the form that stands for each of their values.
+// merge records some changes, and returns the canonical form of each of their values.
 func (s *Survey) merge(changes []*change) map[int64]int64 {
 	parents := map[int64]int64{}
 	root := func(hash int64) int64 {

@@ -28,14 +28,14 @@ func reasonOf(o *reconcile.Outcome) string {
 	return string(o.Row) // dead, filtered, skipped, expired or unknown
 }
 
-// setReasons sets the reason of each stop from what a link's group did with its message. If the group is unknown, nothing has
+// setReasons sets the reason of each stop from its message's outcome in the link's group. If the group is unknown, nothing has
 // followed only once all groups that may perform the link are done with the message.
 func (s *Survey) setReasons(ctx context.Context, judge Judge, l *Link, stops []Stop) error {
 	places := make([]reconcile.Stored, len(stops))
 	for i := range stops {
 		places[i], stops[i].Reason = stops[i].place, NoGroup
 	}
-	// Of the reasons that several groups give, the last in this list counts.
+	// If the groups have different outcomes, the last in this list wins.
 	precedence := []string{NoGroup, Unknown, Dead, Retrying, Waiting}
 	for _, group := range s.possibleSenders(l) {
 		outcomes, err := judge(ctx, l.From.Topic, group, periodOf(stops), places)

@@ -2,14 +2,14 @@ package flows
 
 import "slices"
 
-// A Repair says whether some stopped keys should be replayed.
+// A Repair is the advice on replaying some stopped keys.
 type Repair struct {
 	// Period has the messages to replay. It is empty if no replay is advised.
 	Period
 	Keys int // that were consumed without a follow-up
 	// Usual counts those of them that are left out, because they stopped while the step worked as usual.
 	Usual int
-	// The remaining fields say why a replay of the period may do harm.
+	// The remaining fields are the reasons why a replay of the period may do harm.
 	MayBeFiltered bool   // some of its keys may have stopped on purpose
 	Held          int    // keys that may be waiting inside the application
 	Blocked       int    // keys that have not reached another step either
@@ -48,7 +48,7 @@ func (h *History) Repair(stops []Stop) (r Repair) {
 	return r
 }
 
-// areScattered reports whether some stops lie far apart among keys that have arrived, as those of a rare filter do.
+// areScattered reports whether some stops are far apart among keys that have arrived, as those of a rare filter do.
 func (h *History) areScattered(stops []Stop) bool {
 	if len(stops) < minRecurring {
 		return false

@@ -69,7 +69,7 @@ func untilLast(all []passage, isFaulty fault) []passage {
 	return all
 }
 
-// breakOf returns the shift at which a fault began on a link that had hardly ever had it. A later recovery does not hide it.
+// breakOf returns the shift at which a fault started on a link that had hardly ever had it. A later recovery does not hide it.
 func breakOf(passages []passage, isFaulty fault) (shift, bool) {
 	x, ok := shiftOf(untilLast(passages, isFaulty), isFaulty)
 	wasReliable := float64(x.missedBefore) <= (1-reliable)*float64(x.before)

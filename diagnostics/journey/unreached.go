@@ -64,7 +64,7 @@ func (u *UnreachedStep) Localize(l catalog.Locale) {
 	}
 }
 
-// Flows is what a journey is compared with.
+// Flows holds the links that a journey is compared with.
 type Flows struct {
 	Links         []flows.WatchedLink // those that the user may see
 	CheckedMicros int64               // when they were measured

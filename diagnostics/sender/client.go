@@ -59,7 +59,7 @@ func (c Client) Host() string { return c.host }
 
 func (c Client) mayBeContainer() bool { return len(c.pid) <= 2 }
 
-// A relation says how close two clients are.
+// A relation ranks how close two clients are.
 type relation int
 
 const (

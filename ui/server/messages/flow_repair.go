@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/ui/server/call"
 )
 
-// advise sets a list's replay, and the notes that say why there is none or what to check first.
+// advise sets a list's replay, and the notes about it.
 func advise(c *call.Call, found *Stopped, isGroupNamed bool, list *api.StoppedKeys) {
 	r, h, repair := &found.Row, found.History, found.History.Repair(found.All)
 	note := func(code string, pairs ...any) {

@@ -118,7 +118,7 @@ func flowFailed(ctx context.Context, err error) error {
 		Next: "try again, or check the trail in the cluster's status", Cause: err}
 	switch {
 	case errors.Is(err, trail.ErrTimedOut) || errors.Is(ctx.Err(), context.DeadlineExceeded):
-		p.Title, p.Detail, p.Next = "the query timed out", "the trail did not answer in time", "try again when it is less busy, or choose a shorter range"
+		p.Title, p.Detail, p.Next = "the query timed out", "the trail did not respond in time", "try again when it is less busy, or choose a shorter range"
 	case errors.Is(err, flows.ErrTooManyStopped) || errors.Is(err, trail.ErrTooLarge):
 		p.Status, p.Title, p.Next = http.StatusUnprocessableEntity, "the range is too large", "choose a shorter range"
 	}

@@ -106,7 +106,7 @@ func (n *node) leadersFlows(ctx context.Context) (flows.Watcher, bool) {
 }
 
 func (n *node) watchFlows(ctx context.Context, w *flows.Watcher) {
-	// An idle node leaves its trail alone. A node without a console or alerts has no report, and cannot tell.
+	// An idle node leaves its trail alone. A node without a console or alerts has no traffic report, so it always checks.
 	if r := n.diagnosis.report.Load(); !w.HasFaults() && r != nil && !r.HasTraffic() {
 		return
 	}
