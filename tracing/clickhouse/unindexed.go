@@ -19,7 +19,7 @@ import (
 // stateMarks is above every hash in the table of places. A row whose hash is stateMarks plus the bytes of a shape's head records
 // that its topic has messages with that head in its minute. A view writes these rows, so they also cover the messages
 // that an older node inserts. A row without a topic means that all messages up to its time are unscanned.
-const stateMarks = 1 << 60
+const stateMarks = 1 << trail.HashBits
 
 // Unindexed implements trail.BusinessIDs.
 func (s *Reader) Unindexed(ctx context.Context, topic string, from, to int64) ([]trail.UnindexedRange, error) {

@@ -43,8 +43,9 @@ func NewIDHasher(key []byte) (*IDHasher, error) {
 
 // The low bits of a hash depend only on the value's stem, and the others on its prefix too.
 const (
+	HashBits   = 60 // the index of places uses larger numbers for its own marks
 	stemBits   = 32
-	prefixBits = 31
+	prefixBits = HashBits - stemBits
 	StemMask   = 1<<stemBits - 1
 )
 

@@ -33,13 +33,23 @@ func TestTheStemOfAValueWithoutDigits(t *testing.T) {
 }
 
 func TestPrefixChangesAsText(t *testing.T) {
-	want := PrefixChanges{{To: "PAY_"}, {From: "id=5%,", To: "~"}, {From: "~a"}, {Shift: 0x7fffffff << stemBits}}
+	want := PrefixChanges{{To: "PAY_"}, {From: "id=5%,", To: "~"}, {From: "~a"}, {Shift: 0xfffffff << stemBits}}
 	if got, err := ParsePrefixChanges(want.String()); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%q: got %v, %v", want, got, err)
 	}
 	for _, text := range []string{"PAY_", "=", "a=a", "~", "~0", "~ffffffff", "%=a"} {
 		if got, err := ParsePrefixChanges(text); err == nil {
 			t.Errorf("%q: got %v", text, got)
+		}
+	}
+}
+
+// A larger hash would be read as a mark for messages whose IDs are not indexed.
+func TestAPrefixKeepsTheHashWithinItsBits(t *testing.T) {
+	h, _ := NewIDHasher(NewIDKey())
+	for letter := 'A'; letter <= 'Z'; letter++ {
+		if hash := h.Hash(string(letter) + "_20270104"); hash <= 0 || hash >= 1<<HashBits {
+			t.Errorf("prefix %c: got %x", letter, hash)
 		}
 	}
 }
