@@ -24,6 +24,8 @@ type present struct {
 	tries float64 // for a share, the number of attempts within currentWindow
 	// drained is set if the measure is the growth of a backlog, and much of that backlog has been consumed.
 	drained bool
+	// resent is set if the measure counts dead letters, and all recent ones have been resent.
+	resent bool
 }
 
 const (
@@ -45,7 +47,7 @@ type rhythm struct {
 
 // followPresent updates the end of the alert's problem, after its value has been updated.
 func (a *Alarm) followPresent(p present) {
-	a.Ended, a.Quiet, a.Stale = 0, false, false
+	a.Ended, a.Quiet, a.Stale, a.Resent = 0, false, false, p.resent
 	if p.last == 0 {
 		a.LastEvent = 0
 		return

@@ -138,3 +138,34 @@ func TestEventsThatLeaveTheWindowHaveNotEnded(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceFollowsAResend(t *testing.T) {
+	settings := slices.DeleteFunc(Defaults(), func(s Setting) bool { return s.Rule != "dead-letters" })
+	book, trends := NewBook(settings, 5*time.Minute, nil), NewTrends()
+	// Whether each of two broker groups has resent its dead letters. In the end, one of them has a new one.
+	for i, resent := range [][2]bool{{false, false}, {true, false}, {true, true}, {false, true}} {
+		s := healthy(10 * i)
+		s.Groups[0].Dead = []inspect.Dead{{Windowed: true}}
+		for _, yes := range resent {
+			s.Groups[0].Dead = append(s.Groups[0].Dead, inspect.Dead{Total: 9, Recent: 9, NewestAt: start.UnixMilli(), Windowed: true, Resent: yes})
+		}
+		book.Step(s.At, Evaluate(s, trends, settings))
+		step := book.all()[0].FirstStep(catalog.Locale{})
+		if strings.Contains(step, "have been resent") != (resent[0] && resent[1]) {
+			t.Errorf("%v: %s", resent, step)
+		}
+	}
+}
+
+func TestAdviceOnOrderFitsTheConsumers(t *testing.T) {
+	push, pull, grpc := inspect.Member{ConsumeType: "CONSUME_PASSIVELY"}, inspect.Member{ConsumeType: "CONSUME_ACTIVELY"}, inspect.Member{Protocol: "grpc"}
+	for want, members := range map[string][]inspect.Member{
+		"MessageListenerOrderly": {push, push}, "group set billing --ordered": {grpc}, "fetch messages themselves": {pull}, "and gRPC consumers": {push, grpc},
+	} {
+		a := Alarm{Rule: "order-not-kept", State: Firing, Labels: groupLabels("billing"), Frozen: &Frozen{Group: &inspect.Group{Members: members}}}
+		step := a.FirstStep(catalog.Locale{})
+		if !strings.Contains(step, want) || strings.Contains(step, "--ordered") != (members[len(members)-1].Protocol == "grpc") {
+			t.Errorf("%+v: %s", members, step)
+		}
+	}
+}

@@ -241,6 +241,9 @@ func presentDeadLetters(g *Group) (p present) {
 		}
 		p.value, p.last = p.value+float64(d.Current), max(p.last, d.NewestAt)
 	}
+	p.resent = p.last != 0 && !slices.ContainsFunc(g.Dead, func(d inspect.Dead) bool {
+		return d.Recent > 0 && !d.Resent || d.Total > 0 && !d.Windowed
+	})
 	return p
 }
 

@@ -60,6 +60,8 @@ type Alarm struct {
 	LastEvent int64 `json:"lastEventAt,omitempty"`
 	// Whether the problem has not been seen since lastEventAt, although nothing shows that it has ended.
 	Quiet bool `json:"quiet,omitempty"`
+	// For an alert about dead letters, whether all those of the last 15 minutes had been resent when it was last seen.
+	Resent bool `json:"resent,omitempty"`
 	// Whether the data is missing that would show if the condition still holds.
 	Stale bool `json:"stale,omitempty"`
 	// Last state that each receiver accepted; empty if the first notification is outstanding.

@@ -183,11 +183,17 @@ func (a *Alarm) FirstStep(l catalog.Locale) string {
 	if a.User != nil {
 		return a.User.Rule.FirstStep
 	}
+	if a.Resent {
+		return rules.Text.Text(l, "dead-letters.resent-step", a.Labels)
+	}
 	if a.IsPast() && !slices.Contains(rulesWithLastingSteps, a.Rule) {
 		return cmp.Or(rules.Text.Text(l, a.Rule+".past-step", a.Labels), rules.Text.Text(l, "ended-step", nil))
 	}
 	if a.Episode != nil {
 		return a.Episode.Finding(l, false).Next.Text
+	}
+	if by := a.orderedBy(); by != "" {
+		return rules.Text.Text(l, a.Rule+".by-"+by, a.Labels)
 	}
 	if a.Rule != "group-falls-behind" || a.Frozen == nil || a.Frozen.Sharing == nil || a.Frozen.Sharing.Queues == 0 {
 		r, _ := rules.Find(a.Rule)
@@ -199,6 +205,20 @@ func (a *Alarm) FirstStep(l catalog.Locale) string {
 	}
 	return rules.Text.Text(l, code,
 		catalog.Values("consumers", s.Members, "queues", s.Queues, "free", s.Queues-s.Members))
+}
+
+// orderedBy returns what decides the order for the consumers behind an order-not-kept alert, or "" if they differ or are unknown.
+func (a *Alarm) orderedBy() (by string) {
+	if a.Rule != "order-not-kept" || a.Frozen == nil || a.Frozen.Group == nil {
+		return ""
+	}
+	for _, m := range a.Frozen.Group.Members {
+		if by != "" && by != m.OrderedBy() {
+			return ""
+		}
+		by = m.OrderedBy()
+	}
+	return by
 }
 
 var placeholder = regexp.MustCompile(`\{\w+\}`)

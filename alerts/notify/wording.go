@@ -87,7 +87,7 @@ func (w *wording) episode(l catalog.Locale, a *engine.Alarm, now *live) {
 	}
 	ended := templates.Text(l, "ended-at", catalog.Values("endedAt", a.Ended*1000))
 	w.harm, w.summary = sentences(l, w.harm, ended), sentences(l, w.summary, ended)
-	w.next = cmp.Or(templates.Text(l, "left."+lossyProblem(a), subjectValues(a)), a.FirstStep(l))
+	w.next = cmp.Or(followUp(l, a, lossyProblem(a)), a.FirstStep(l))
 }
 
 func subjectValues(a *engine.Alarm) map[string]string {
@@ -132,7 +132,7 @@ func (w *wording) rule(l catalog.Locale, a *engine.Alarm, now *live) {
 			s.values["ended"] = "true"
 		}
 		w.cause, clue = s.cause(a.Rule), s.clue() // some rules have the name of the statement that they make
-		if hasOwnStep := f.Cause.Code != "" || s.titleIsCause(); hasOwnStep && !a.IsPast() || w.next == "" {
+		if hasOwnStep := f.Cause.Code != "" || s.titleIsCause(); hasOwnStep && !a.IsPast() && !a.Resent || w.next == "" {
 			w.next = s.next()
 		}
 	}
@@ -156,12 +156,12 @@ func (w *wording) resolution(l catalog.Locale, a *engine.Alarm) {
 	for _, kind := range engine.LossKinds {
 		if n := a.Lost[kind]; n > 0 {
 			losses = append(losses, templates.Text(l, "lost."+kind, catalog.Values("count", n)))
-			steps = append(steps, templates.Text(l, "left."+kind, values))
+			steps = append(steps, followUp(l, a, kind))
 		}
 	}
 	problem := lossyProblem(a)
 	if problem != "" && a.Lost[problem] == 0 {
-		steps = append(steps, templates.Text(l, "left."+problem, values))
+		steps = append(steps, followUp(l, a, problem))
 	}
 	w.harm, w.summary = lastState(l, a)
 	var last map[string]string
@@ -182,11 +182,21 @@ func (w *wording) resolution(l catalog.Locale, a *engine.Alarm) {
 	w.next, w.unfinished = sentences(l, steps...), len(steps) > 0
 	switch {
 	case w.unfinished:
+	case a.Rule == "order-not-kept":
+		w.next = rules.Text.Text(l, a.Rule+".past-step", nil)
 	case last["endAcknowledged"] == "0" && last["endUnfinished"] != "0":
 		w.next = templates.Text(l, "left.waiting", values)
 	default:
 		w.next = templates.Text(l, "left.nothing", values)
 	}
+}
+
+// followUp returns the action that a kind of lasting harm leaves to do.
+func followUp(l catalog.Locale, a *engine.Alarm, kind string) string {
+	if kind == findings.DeadLettered && a.Resent {
+		return rules.Text.Text(l, "dead-letters.resent-step", catalog.Values("consumer_group", escape(a.Labels["consumer_group"])))
+	}
+	return templates.Text(l, "left."+kind, subjectValues(a))
 }
 
 // lossesOfRules maps each rule that reports permanent harm to the code of its follow-up action.

@@ -194,7 +194,7 @@ groups:
           alarm: order-not-kept
           severity: warning
         annotations:
-          description: Messages of one message group may be consumed concurrently or out of order. Make the group ordered (group set --ordered, or an orderly listener), or make the topic NORMAL.
+          description: Messages of one message group may be consumed concurrently or out of order. Remoting push consumers need an orderly listener in their code, and gRPC consumers need an ordered group (group set --ordered). Contrail cannot tell whether pull consumers keep the order.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#order-not-kept'
           summary: 'FIFO topics that {{ $labels.consumer_group }} does not consume in order: {{ printf "%.0f" $value }}'

@@ -488,7 +488,7 @@ tests:
               consumer_group: billing
               severity: warning
             exp_annotations:
-              description: Messages of one message group may be consumed concurrently or out of order. Make the group ordered (group set --ordered, or an orderly listener), or make the topic NORMAL.
+              description: Messages of one message group may be consumed concurrently or out of order. Remoting push consumers need an orderly listener in their code, and gRPC consumers need an ordered group (group set --ordered). Contrail cannot tell whether pull consumers keep the order.
               page: http://10.0.0.2:8080/groups/billing
               runbook_url: http://10.0.0.2:8080/docs/runbook#order-not-kept
               summary: 'FIFO topics that billing does not consume in order: 2'

@@ -88,23 +88,35 @@ func membersOf(store *core.Store, name string) inspect.Group {
 // lockGrace is how long an ordered Java or Go consumer may take to lock its queues.
 const lockGrace = time.Minute
 
-// unordered returns the FIFO topics that a group consumes without ordering: the group is not
-// configured as ordered, and none of its consumers locks queues, which is how remoting clients
-// consume in order.
+// unordered returns the FIFO topics that a group consumes without ordering. A remoting push consumer keeps the order only if it
+// locks its queues, whatever the group's setting. A gRPC consumer keeps it only if the group is ordered. For the others the
+// broker cannot tell, and takes that setting as the owner's word.
 func (s *Inspect) unordered(g *inspect.Group, config *catalog.Group) []string {
 	topics := s.unorderedFIFO(g, config)
-	settled := len(topics) > 0 && slices.ContainsFunc(g.Members, func(m inspect.Member) bool {
-		return time.Since(time.UnixMilli(m.ConnectedAt)) > lockGrace
-	})
-	if !settled || s.store.Locks.Any(s.store.Shard.LockNow(), g.Name) {
+	if len(topics) == 0 {
 		return nil
 	}
-	return topics
+	hasLocks := s.store.Locks.Any(s.store.Shard.LockNow(), g.Name)
+	for i := range g.Members {
+		m := &g.Members[i]
+		isSettled := time.Since(time.UnixMilli(m.ConnectedAt)) > lockGrace
+		isLocking := hasLocks && m.OrderedBy() != inspect.OrderedBySetting
+		if isSettled && !isLocking && !trustsSetting(m, config) {
+			return topics
+		}
+	}
+	return nil
 }
 
-// unorderedFIFO returns the FIFO topics that a group consumes in order only if its consumers lock their queues.
+// trustsSetting reports whether the group's setting is enough to count a consumer as ordered.
+func trustsSetting(m *inspect.Member, config *catalog.Group) bool {
+	return config.ConsumeMessageOrderly && m.OrderedBy() != inspect.OrderedByListener
+}
+
+// unorderedFIFO returns the FIFO topics for which a group's settings do not ensure the order.
 func (s *Inspect) unorderedFIFO(g *inspect.Group, config *catalog.Group) (topics []string) {
-	if config.ConsumeMessageOrderly || g.Model == "BROADCASTING" {
+	isInDoubt := slices.ContainsFunc(g.Members, func(m inspect.Member) bool { return !trustsSetting(&m, config) })
+	if !isInDoubt || g.Broadcasts() {
 		return nil
 	}
 	for _, v := range g.Subscriptions {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -97,6 +98,13 @@ func TestResendCreatesTheRetryTopic(t *testing.T) {
 	}
 	r := ok(t, send(t, s, c, headerWith("orders", "a"), "poison"))
 	ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	checkResent := func(want bool) {
+		t.Helper()
+		if d := s.Inspect.dead("g", time.Now()); d.Resent != want {
+			t.Errorf("got %+v, want Resent to be %v", d, want)
+		}
+	}
+	checkResent(false)
 	done := make(chan struct{})
 	s.DeadLetters.Resend("g", 0, false, "li", func(r inspect.Resent, err *core.Error) {
 		if err != nil || r.Outcome != OutcomeResent || r.Topic != "%RETRY%g" {
@@ -105,4 +113,8 @@ func TestResendCreatesTheRetryTopic(t *testing.T) {
 		close(done)
 	})
 	<-done
+	checkResent(true)
+	r = ok(t, send(t, s, c, headerWith("orders", "b"), "poison"))
+	ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	checkResent(false)
 }

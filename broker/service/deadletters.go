@@ -3,6 +3,7 @@ package service
 import (
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -31,6 +32,8 @@ type DeadLetters struct {
 	admin *Admin
 	pop   *pop.Service
 	lite  *lite.Service
+
+	checked sync.Map // a resentMark for each group with recent dead letters
 }
 
 // queue returns a group's dead-letter queue, or nil if it has none.
@@ -108,6 +111,34 @@ func (s *DeadLetters) view(group string, offset int64, v message.View) inspect.D
 		d.Change = text(copied.Properties(), message.PropResentChange)
 	}
 	return d
+}
+
+// A resentMark is the offset at which allResent continues in a queue.
+type resentMark struct {
+	queue  *queue.Queue
+	offset int64
+}
+
+// resentPerCheck limits the dead letters that one call of allResent reads. The next call continues after them.
+const resentPerCheck = 1000
+
+// allResent reports whether a range of offsets has dead letters, and all of them are known to have been resent. from must not
+// decrease between the calls for one queue.
+func (s *DeadLetters) allResent(group string, q *queue.Queue, from, end int64) bool {
+	if from >= end {
+		s.checked.Delete(group)
+		return false
+	}
+	if mark, ok := s.checked.Load(group); ok && mark.(resentMark).queue == q {
+		from = max(from, mark.(resentMark).offset)
+	}
+	for limit := min(end, from+resentPerCheck); from < limit; from++ {
+		if v, err := s.letter(q, from); err != nil || v == nil || s.resent(group, v) == nil {
+			break
+		}
+	}
+	s.checked.Store(group, resentMark{q, from})
+	return from >= end
 }
 
 // letterID returns a dead letter's offset message ID, which resent copies use to refer to it.

@@ -106,7 +106,9 @@ func (s *Inspect) dead(group string, now time.Time) inspect.Dead {
 		first, end, _ := q.Bounds()
 		d.Total, d.Kept = d.Total+end, d.Kept+end-first
 		d.DeletesAt = s.deadLetters.deletesAt(q, now)
-		d.Recent += storedSince(q, now.Add(-inspect.DeadRecent))
+		recent := storedSince(q, now.Add(-inspect.DeadRecent))
+		d.Recent += recent
+		d.Resent = s.deadLetters.allResent(group, q, end-recent, end)
 		if d.Recent > 0 {
 			d.Latest += storedSince(q, now.Add(-inspect.DeadLatest))
 			d.Current += storedSince(q, now.Add(-inspect.DeadCurrent))

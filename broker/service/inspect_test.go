@@ -135,18 +135,19 @@ type member struct {
 	core.NoClients
 	topic string
 	since time.Time
+	kind  inspect.Member
 }
 
 func (m member) Group(name string) (inspect.Group, bool) {
 	return inspect.Group{
 		Name: name, Online: true, Consistent: true,
 		Model: "CLUSTERING", Subscriptions: []inspect.Subscription{{Topic: m.topic}},
-		Members: []inspect.Member{{ClientID: "c", ConnectedAt: m.since.UnixMilli()}},
+		Members: []inspect.Member{{ClientID: "c", ConnectedAt: m.since.UnixMilli(), Protocol: m.kind.Protocol, ConsumeType: m.kind.ConsumeType}},
 	}, true
 }
 
-// A group is flagged for reading a FIFO topic out of order if it is not configured as ordered and holds no queue
-// locks. Newly connected clients first get time to take the locks.
+// A group is flagged for reading a FIFO topic out of order if it holds no queue locks, unless it is configured as ordered
+// and has no remoting push consumer. Newly connected clients first get time to take the locks.
 func TestUnorderedGroupOnFIFOTopicIsFlagged(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -157,20 +158,29 @@ func TestUnorderedGroupOnFIFOTopicIsFlagged(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	push := inspect.Member{Protocol: "remoting", ConsumeType: "CONSUME_PASSIVELY"}
+	pull, grpc := inspect.Member{Protocol: "remoting", ConsumeType: "CONSUME_ACTIVELY"}, inspect.Member{Protocol: "grpc"}
+	kind := push
 	check := func(what, topic string, since time.Duration, want ...string) {
 		t.Helper()
-		s.SetMembership(member{topic: topic, since: time.Now().Add(-since)})
+		s.SetMembership(member{topic: topic, since: time.Now().Add(-since), kind: kind})
 		if g, _ := s.Inspect.Group("billing"); !slices.Equal(g.Unordered, want) {
 			t.Errorf("%s: got %v, want %v", what, g.Unordered, want)
 		}
 	}
 	check("a client that just connected", "orders", time.Second)
 	check("a normal topic", "mails", time.Hour)
-	check("a FIFO topic", "orders", time.Hour, "orders")
+	for _, kind = range []inspect.Member{push, pull, grpc} {
+		check("a FIFO topic", "orders", time.Hour, "orders")
+	}
 	ordered := catalog.NewGroup("billing")
 	ordered.ConsumeMessageOrderly = true
 	if err := s.Admin.PutGroup(t.Context(), ordered); err != nil {
 		t.Fatal(err)
 	}
-	check("an ordered group", "orders", time.Hour)
+	for _, kind = range []inspect.Member{pull, grpc} {
+		check("an ordered group", "orders", time.Hour)
+	}
+	kind = push
+	check("an ordered group with a concurrent listener", "orders", time.Hour, "orders")
 }

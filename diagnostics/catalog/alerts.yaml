@@ -161,8 +161,20 @@ order-not-kept.meaning:
   en: "Messages of one message group may be consumed concurrently or out of order."
   zh: "同一消息组的消息可能被同时消费，或后发的先被消费。"
 order-not-kept.first-step:
-  en: "Make the group ordered (group set --ordered, or an orderly listener), or make the topic NORMAL."
-  zh: "让消费组按顺序消费（group set --ordered，或使用顺序监听器），或将主题改为 NORMAL。"
+  en: "Remoting push consumers need an orderly listener in their code, and gRPC consumers need an ordered group (group set --ordered). Contrail cannot tell whether pull consumers keep the order."
+  zh: "Remoting 推模式消费者需要在代码中使用顺序监听器，gRPC 消费者需要顺序消费组（group set --ordered）。Contrail 无法判断拉模式消费者是否保序。"
+order-not-kept.by-listener:
+  en: "Change the consumers' code to an orderly listener: MessageListenerOrderly in Java, ConsumeMode.ORDERLY in Spring, or WithConsumerOrder in Go. No setting of the group does that for them. If this group needs no order, turn the alert off for it."
+  zh: "请在消费者代码中改用顺序监听器：Java 用 MessageListenerOrderly，Spring 用 ConsumeMode.ORDERLY，Go 用 WithConsumerOrder。修改消费组配置对它们无效。如果该消费组不需要保序，可为它关闭此告警。"
+order-not-kept.by-setting:
+  en: "If this group needs no order, turn the alert off for it. Otherwise make it ordered, which its gRPC consumers follow: contrail group set {consumer_group} --ordered"
+  zh: "如果该消费组不需要保序，可为它关闭此告警。否则请将它设为顺序消费，其 gRPC 消费者会遵循该配置：contrail group set {consumer_group} --ordered"
+order-not-kept.by-code:
+  en: "These consumers fetch messages themselves, so Contrail cannot tell whether they keep the order. Check that their code handles each queue's messages one at a time, and then turn the alert off for this group."
+  zh: "这些消费者自行拉取消息，Contrail 无法判断它们是否保序。请确认其代码逐条处理每个队列的消息，然后为该消费组关闭此告警。"
+order-not-kept.past-step:
+  en: "This does not prove that the order is kept now: the alert also ends when the consumers stop, and Contrail cannot check pull consumers. Check whether messages that were handled out of order did harm."
+  zh: "这并不证明现在已经保序：消费者停止时告警也会结束，而且 Contrail 无法检查拉模式消费者。请确认此前乱序处理的消息是否造成了影响。"
 
 many-retries.title:
   en: "Many deliveries are retries"
@@ -201,6 +213,9 @@ dead-letters.meaning:
 dead-letters.first-step:
   en: "Open one to see each attempt. Resend them once the cause is fixed."
   zh: "打开其中一条，查看每次尝试的经过。修复原因后重新发送。"
+dead-letters.resent-step:
+  en: "The latest dead letters have been resent. This shows whether older ones are left: contrail dlq list {consumer_group}"
+  zh: "最近的死信都已重新发送。查看是否还有更早的死信：contrail dlq list {consumer_group}"
 dead-letters.past-title:
   en: "Messages were dead-lettered"
   zh: "消费组曾产生死信"

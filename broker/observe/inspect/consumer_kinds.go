@@ -17,3 +17,21 @@ func (g *Group) CheckRetryReader() error {
 	}
 	return nil
 }
+
+// What decides whether a consumer handles the messages of a FIFO topic in order.
+const (
+	OrderedBySetting  = "setting"  // a gRPC consumer follows the group's setting
+	OrderedByListener = "listener" // a remoting push consumer needs an orderly listener, which locks its queues
+	OrderedByCode     = "code"     // the application fetches the messages itself, so the broker cannot tell
+)
+
+// OrderedBy returns what decides whether the consumer keeps the order.
+func (m *Member) OrderedBy() string {
+	switch {
+	case m.Protocol == "grpc":
+		return OrderedBySetting
+	case m.ConsumeType == "CONSUME_ACTIVELY" || m.ConsumeType == "CONSUME_POP":
+		return OrderedByCode
+	}
+	return OrderedByListener
+}

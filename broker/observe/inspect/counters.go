@@ -67,6 +67,7 @@ type Dead struct {
 	// Current counts those of the last DeadCurrent, and NewestAt is when the newest of Recent was stored, in Unix ms. Older versions
 	// report neither.
 	Current, NewestAt int64
+	Resent            bool // there are Recent ones, and all of them have been resent; older versions do not report it
 }
 
 // The windows of Dead.Recent, Dead.Latest and Dead.Current.
