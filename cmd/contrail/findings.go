@@ -129,6 +129,9 @@ func printFindings(w io.Writer, l catalog.Locale, found *api.Findings) {
 		f := &found.Ended[i]
 		ended := text("ended-one", "since", f.SinceMicros, "until", f.UntilMicros, "title", oneLine(f.Title))
 		fmt.Fprintln(w, " ", ended, "ID:", f.ID)
+		if f.Values[findings.ReportedError] != "" && len(f.Evidence) > 0 { // the note about the error comes first
+			fmt.Fprintln(w, "   ", oneLine(f.Evidence[0].Text))
+		}
 	}
 	if found.EndedOmitted > 0 {
 		fmt.Fprintln(w, " ", text("ended-omitted", "count", found.EndedOmitted))

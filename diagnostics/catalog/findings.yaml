@@ -768,6 +768,9 @@ acked-unlisted:
 acked-check:
   en: "Check whether the handler did its work despite this error, as it may after a duplicate key, a call that it repeated, or a failed side job. A replay would then handle these messages twice. Only if the work was not done, fix the handler, and then preview a replay: contrail replay start {group} --topic {topic} --state acked-with-error --error {errorId} --from {replayFrom}"
   zh: "请先确认处理程序报错后是否仍完成了业务处理，例如主键重复、内部重试后成功，或只是附带任务失败；这些情况下重放会导致重复处理。只有确认业务未完成，才应先修复处理程序，再预览重放：contrail replay start {group} --topic {topic} --state acked-with-error --error {errorId} --from {replayFrom}"
+acked-replayed:
+  en: "The newest {replayed:count|message|messages} with this error have been replayed, and have not reported it again so far. Nothing is left to do if that replay has finished and went back to {from:time}: contrail replay list {group}"
+  zh: "出现该错误的最新 {replayed:number} 条消息已经重放，目前没有再报该错误。如果该重放已完成，且起点不晚于 {from:time}，则无需再处理：contrail replay list {group}"
 reported-call:
   en: "Its handler reported that the call {reportedCall} took at least {reportedShare:percent} of its time in the latest {reportedOf:count|attempt|attempts}, {reportedMean:duration} on average."
   zh: "处理程序上报：最近 {reportedOf:number} 次尝试中，调用 {reportedCall} 至少占用了 {reportedShare:percent} 的时间，平均 {reportedMean:duration}。"

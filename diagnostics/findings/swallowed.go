@@ -26,6 +26,7 @@ type SwallowedError struct {
 	Before                  float64 // its share among the Compared earlier messages
 	Compared                int
 	Unlisted                int // the group's further errors of this kind, which have no finding
+	Replayed                int // the number of the newest messages that were examined, if all of them have been replayed; otherwise 0
 }
 
 // ID returns the ID of the error's finding.
@@ -47,11 +48,18 @@ func (s *SwallowedError) Finding() Finding {
 	} else {
 		f.note("acked-never-before", "", "compared", s.Compared)
 	}
-	f.note("acked-not-retried", "/messages/"+url.PathEscape(a.ID)+"?tab=handler")
+	if s.Replayed == 0 {
+		f.note("acked-not-retried", "/messages/"+url.PathEscape(a.ID)+"?tab=handler")
+	}
 	if s.Unlisted > 0 {
 		f.note("acked-unlisted", groupPage(a.Group(), errorsTab), "unlisted", s.Unlisted)
 	}
-	return *f.advise("acked-check", page("/messages", "topic", a.Topic, "group", a.Group(), "state", trail.StateSwallowed, "error", e.ID,
+	step := "acked-check"
+	if s.Replayed > 0 {
+		step = "acked-replayed"
+		f.set("replayed", s.Replayed)
+	}
+	return *f.advise(step, page("/messages", "topic", a.Topic, "group", a.Group(), "state", trail.StateSwallowed, "error", e.ID,
 		"from", strconv.FormatInt(from/1000, 10)))
 }
 

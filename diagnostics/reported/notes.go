@@ -35,6 +35,7 @@ const (
 	keepNothing = 5 * time.Second
 	waitForNote = time.Second // after which a finding goes without a new note
 	readTimeout = 10 * time.Second
+	maxEnded    = 5 // ended findings that get a note
 	maxReading  = 2 // notes that are read at the same time
 )
 
@@ -51,8 +52,9 @@ type Notes struct {
 }
 
 type subject struct {
-	group string
-	code  string // of the sentence
+	group       string
+	code        string // of the sentence
+	untilMicros int64  // when the problem ended; 0 while it lasts
 }
 
 // The codes of the sentences.
@@ -127,7 +129,7 @@ func (n *Notes) Describe(ctx context.Context, all []findings.Finding, mayRead fu
 		if code == ofDeadLetters {
 			dead, _ = strconv.Atoi(f.Values["episodeTotal"]) // an absent value counts as 0
 		}
-		x := n.noteOf(ctx, subject{f.Groups[0], code}, f.SinceMicros, dead)
+		x := n.noteOf(ctx, subject{f.Groups[0], code, f.UntilMicros}, f.SinceMicros, dead)
 		if x.values == nil || mayRead != nil && !mayRead(x.example.Topic) {
 			continue
 		}
@@ -143,6 +145,19 @@ func (n *Notes) Describe(ctx context.Context, all []findings.Finding, mayRead fu
 			x.qualify(f.Values, dead)
 		}
 		f.Evidence = slices.Insert(slices.Clone(f.Evidence), 0, s)
+	}
+}
+
+// DescribeEnded is like Describe for findings that have ended, because a short burst of failures is often over before anyone looks.
+// It describes only the first few that are about failures.
+func (n *Notes) DescribeEnded(ctx context.Context, all []findings.Finding, mayRead func(topic string) bool) {
+	ctx, cancel := context.WithTimeout(ctx, waitForNote)
+	defer cancel()
+	for i, described := 0, 0; i < len(all) && described < maxEnded; i++ {
+		if code := codeFor(&all[i]); code == ofFailures || code == ofDeadLetters {
+			described++
+			n.Describe(ctx, all[i:i+1], mayRead)
+		}
 	}
 }
 
@@ -203,27 +218,33 @@ func (n *Notes) noteOf(ctx context.Context, s subject, sinceMicros int64, dead i
 func (n *Notes) refresh(e *entry, s subject, sinceMicros int64) {
 	ctx, cancel := context.WithTimeout(trail.Pin(context.Background()), readTimeout)
 	defer cancel()
-	now, summarize, period := time.Now(), commonestError, errorPeriod
+	end, summarize, period := time.Now(), commonestError, errorPeriod
+	if s.untilMicros != 0 {
+		end = time.UnixMicro(s.untilMicros)
+	}
 	if s.code == ofCalls {
 		summarize, period = slowestCall, callPeriod
 	}
-	from := max(sinceMicros-time.Minute.Microseconds(), now.Add(-period).UnixMicro())
+	from := max(sinceMicros-time.Minute.Microseconds(), end.Add(-period).UnixMicro())
+	to := end.Add(time.Minute).UnixMicro()
 	// A failure only leaves the finding without a note.
-	ids, _ := n.Trail.Reported(ctx, trail.AttemptQuery{Group: s.group, FromMicros: from, ToMicros: now.Add(time.Minute).UnixMicro(),
+	ids, _ := n.Trail.Reported(ctx, trail.AttemptQuery{Group: s.group, FromMicros: from, ToMicros: to,
 		Failed: s.code != ofCalls, Dead: s.code == ofDeadLetters, Limit: sampled})
 	found, _ := n.Trail.Attempts(ctx, ids)
 	var own []trail.Attempt
 	for _, id := range ids {
 		if s.code == ofDeadLetters {
-			if a := attempts.LastFailure(found[id], s.group, now.UnixMicro()); a != nil {
+			if a := attempts.LastFailure(found[id], s.group, end.UnixMicro()); a != nil {
 				own = append(own, *a)
 			}
 			continue
 		}
-		own = append(own, slices.DeleteFunc(found[id], func(a trail.Attempt) bool { return a.Group() != s.group || a.Clues.RecordedMicros < from })...)
+		own = append(own, slices.DeleteFunc(found[id], func(a trail.Attempt) bool {
+			return a.Group() != s.group || a.Clues.RecordedMicros < from || a.Clues.RecordedMicros > to
+		})...)
 	}
 	x, keep := summarize(own), keepNote
-	if len(ids) < fewMessages { // the next reports may well change the result
+	if len(ids) < fewMessages && time.Now().UnixMicro() < to { // the next reports may well change the result
 		keep = keepNothing
 	}
 	n.mu.Lock()

@@ -59,3 +59,17 @@ func TestDescribe(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEndedFindingHasTheErrorOfItsTime(t *testing.T) {
+	until := time.Now().Add(-3 * time.Hour)
+	failed := func(kind string, at time.Time, n int) []trail.Attempt {
+		return slices.Repeat([]trail.Attempt{{Topic: "orders", Groups: []string{"billing"}, Errors: []trail.HandlerError{{ID: kind, Type: kind}},
+			Clues: trail.Clues{RecordedMicros: at.UnixMicro()}}}, n)
+	}
+	n := &Notes{Trail: reports{"a": failed("Then", until, 2), "b": failed("Now", time.Now(), 9)}, Masks: func(string) bool { return false }}
+	ended := []findings.Finding{{Kind: findings.RetryStorm, Groups: []string{"billing"}, Values: map[string]string{},
+		SinceMicros: until.Add(-time.Minute).UnixMicro(), UntilMicros: until.UnixMicro()}}
+	if n.DescribeEnded(t.Context(), ended, nil); ended[0].Values[findings.ReportedError] != "Then" {
+		t.Errorf("got %v", ended[0].Values)
+	}
+}

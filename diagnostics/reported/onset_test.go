@@ -124,3 +124,29 @@ func TestAMinorErrorIsNotTheCause(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceFollowsAReplay(t *testing.T) {
+	swallowed := trail.Attempt{Topic: "orders", Groups: []string{"billing"}, AtMicros: 1, Acknowledged: true, Errors: []trail.HandlerError{{ID: "e1"}}}
+	replayed := swallowed
+	replayed.Clues.ResentMicros = 2
+	for name, c := range map[string]struct {
+		last []trail.Attempt
+		want string
+	}{
+		"all were replayed": {[]trail.Attempt{replayed}, "acked-replayed"},
+		"one was not":       {[]trail.Attempt{swallowed}, "acked-check"},
+		"one failed again":  {[]trail.Attempt{replayed, swallowed}, "acked-check"},
+	} {
+		all := reports{"last": c.last}
+		for i := range 9 {
+			all[fmt.Sprint(i)] = []trail.Attempt{replayed}
+		}
+		n := &Notes{Watcher: &Watcher{Trail: risen{all}}}
+		if err := n.Watcher.look(t.Context(), time.Now()); err != nil {
+			t.Fatal(err)
+		}
+		if list := n.Findings(); len(list) != 1 || list[0].Next.Code != c.want {
+			t.Errorf("%s: %+v", name, list)
+		}
+	}
+}

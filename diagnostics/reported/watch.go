@@ -131,6 +131,7 @@ func (x *examination) isDue(messages int64, now time.Time) bool {
 type sample struct {
 	example               trail.Attempt // with only that error
 	acknowledged, settled int
+	replayed              int // the acknowledged ones that were replayed, and have not reported the error since
 }
 
 // examine returns an entry for each group whose handler has begun to acknowledge messages with the error. Only the match with the
@@ -155,7 +156,11 @@ func (w *Watcher) examine(ctx context.Context, e *trail.RecentError, now time.Ti
 		}
 		if o, ok := findOnset(periods); ok {
 			acknowledged := math.Round(o.after.withError * float64(s.acknowledged) / float64(s.settled))
-			all = append(all, findings.SwallowedError{Example: s.example, SinceMicros: o.fromMicros, LastMicros: o.lastMicros,
+			replayed := 0
+			if s.replayed == s.acknowledged {
+				replayed = s.replayed
+			}
+			all = append(all, findings.SwallowedError{Example: s.example, Replayed: replayed, SinceMicros: o.fromMicros, LastMicros: o.lastMicros,
 				Messages: int(acknowledged), Total: int(max(o.after.messages, acknowledged)), Before: o.before.share(), Compared: int(o.before.messages)})
 		}
 	}
@@ -182,8 +187,11 @@ func (w *Watcher) history(ctx context.Context, q trail.ErrorRateQuery, now time.
 func sampleByGroup(found map[string][]trail.Attempt, errorID string, now time.Time) map[string]sample {
 	samples, isError := map[string]sample{}, func(e trail.HandlerError) bool { return e.ID == errorID }
 	for _, all := range found {
-		acknowledged := map[string]bool{} // by group
+		acknowledged, replayed := map[string]bool{}, map[string]bool{} // by group
 		for _, a := range all {
+			if slices.ContainsFunc(a.Errors, isError) { // the newest attempt with the error decides
+				replayed[a.Group()] = a.Clues.ResentMicros > 0
+			}
 			swallowed := attempts.Swallowed(&a, a.Group())
 			if i := slices.IndexFunc(swallowed, isError); i >= 0 {
 				acknowledged[a.Group()] = true
@@ -199,6 +207,9 @@ func sampleByGroup(found map[string][]trail.Attempt, errorID string, now time.Ti
 			s := samples[group]
 			if s.settled++; yes {
 				s.acknowledged++
+			}
+			if yes && replayed[group] {
+				s.replayed++
 			}
 			samples[group] = s
 		}

@@ -50,6 +50,8 @@ func Findings(c *call.Call, in *findingsQuery) (*api.Findings, error) {
 		out.Snapshot = snapshotOf(asFound(c.Broker.InspectGroups(), out.Active), false)
 	}
 	AddEnded(c, &out, in.FromMicros, in.ToMicros, match)
+	c.Reported.DescribeEnded(c.Ctx, out.Ended, func(topic string) bool { return call.CanRead(c.Ctx, topic) })
+	findings.InEnglish(out.Ended)
 	out.Teams = map[string]string{}
 	for _, f := range slices.Concat(out.Active, out.Ended) {
 		if team := ownerOf(state, &f); team != "" {

@@ -76,6 +76,7 @@ export function EndedFindings({ found, action, ...scope }: Scope & { found: List
             </span>
             <span className="grow">
               {f.title} <PageLink page={f.next.page} />
+              {f.values.reportedError && <div className="dim">{f.evidence[0]?.text}</div>}
             </span>
             {action(f)}
           </li>
