@@ -192,7 +192,7 @@ func (c *replayClient) start(cmd *cobra.Command, group string, r *api.ReplayRequ
 }
 
 var replayWarnings = map[string]string{
-	replay.WarnUnacknowledged: "The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.",
+	replay.WarnUnacknowledged: "The consumers hold messages that they have not acknowledged yet, and the selection does not include those. If you need them too, preview again in a few seconds with a later end.",
 	replay.WarnUnindexedStep:  "Some messages may be left out, because not all business IDs of these steps are indexed. Check them with contrail message grep.",
 	replay.WarnIncomplete:     "The trail has gaps in this time range, so the selection may miss messages.",
 	replay.WarnStillStopping:  "Keys were still stopping a moment ago. Make sure that the faulty consumer is gone, or it may lose the replayed messages too.",

@@ -2,8 +2,8 @@
 
 # Verdicts, by Verdict.Code. The name of the group precedes them.
 verdict.consumed:
-  en: "consumed by {actor:phrase}: delivered after {had:duration}, acknowledged at {since:time}"
-  zh: "已被 {actor:phrase} 消费：存储 {had:duration}后投递，{since:time} 确认"
+  en: "consumed by {actor:phrase}: {again:nonzero|phrase.delivered-again|phrase.delivered-once}, acknowledged at {since:time}"
+  zh: "已被 {actor:phrase} 消费：{again:nonzero|phrase.delivered-again|phrase.delivered-once}，{since:time} 确认"
 verdict.delivered:
   en: "delivered to {client} at {since:time}, not acknowledged yet"
   zh: "已于 {since:time} 投递给 {client}，尚未确认"
@@ -948,6 +948,10 @@ phrase.no-cause:
   en: "no rebalance, reset or leader change explains it"
   zh: "没有相应的重平衡、位点重置或主节点切换记录"
 phrase.then-acknowledged: {en: "; this delivery was acknowledged", zh: "；本次投递已确认"}
+phrase.delivered-once: {en: "delivered after {had:duration}", zh: "存储 {had:duration}后投递"}
+phrase.delivered-again:
+  en: "first delivered after {firstHad:duration} and again after {had:duration}"
+  zh: "存储 {firstHad:duration}后首次投递，{had:duration}后再次投递"
 phrase.but: {en: ", but {reason:phrase}", zh: "，但 {reason:phrase}"}
 phrase.error: {en: ": {error}", zh: "：{error}"}
 phrase.twice: {en: "sent twice", zh: "发送了两次"}

@@ -42,6 +42,9 @@ func (f *facts) conclude(c claim) Verdict {
 	v.Values = catalog.Values("group", v.Group, "client", c.client, "since", c.since, "due", v.DueMicros,
 		"waited", f.now*1000-c.since, "ahead", v.Ahead, "attempts", v.Attempts, "retry", v.Retry,
 		"had", v.HadMicros, "actor", actor(c.client))
+	if firstHad := max(0, v.FirstMicros-f.copies.base.AppendedMicros); v.FirstMicros > 0 && firstHad < v.HadMicros && !f.reader.Broadcasts {
+		maps.Copy(v.Values, catalog.Values("again", 1, "firstHad", firstHad))
+	}
 	maps.Copy(v.Values, c.because.Values)
 	if c.because.Code != "" && (c.proof.Holds() || c.unacknowledged) {
 		v.Evidence = append(v.Evidence, c.because)

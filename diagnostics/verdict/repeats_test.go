@@ -89,6 +89,9 @@ func TestOnlyTheRepeatThatSucceededIsMarked(t *testing.T) {
 	if got[0].Cause != ConsumerFailure || got[0].Values["acknowledged"] == "" {
 		t.Errorf("after the ack: %+v", got)
 	}
+	if v := judge(arrived, life, []inspect.Group{billing(101, 8)}, 60_000)[0]; !strings.Contains(v.Text, "first delivered after") {
+		t.Errorf("the first delivery is hidden: %s", v.Text)
+	}
 }
 
 // A reset to the committed offset redelivers the later messages that a pop consumer has acknowledged.

@@ -40,16 +40,24 @@ func (w *Shell) showAcknowledged(cmd *cobra.Command, console *apiclient.Console,
 	if err != nil {
 		return err
 	}
-	head := fmt.Sprintf("%s acknowledged messages despite %s", group, format.Plural(len(all.Errors)+all.Omitted, "reported error"))
-	if !all.Recorded {
-		head = "no application has reported its errors over OTLP"
-	}
-	return w.Show(cmd.OutOrStdout(), &all, head, func(t io.Writer) {
+	return w.Show(cmd.OutOrStdout(), &all, acknowledgedHeadline(group, &all), func(t io.Writer) {
 		WriteErrorCounts(t, &all)
 		if len(all.Errors) > 0 {
 			fmt.Fprintf(t, "\n%s\nTo preview a replay: contrail replay start %s --state acked-with-error --error ID --from TIME\n", ReplayCaution, group)
 		}
 	})
+}
+
+func acknowledgedHeadline(group string, all *api.RetriedErrors) string {
+	switch n := len(all.Errors) + all.Omitted; {
+	case !all.Recorded:
+		return "no application has reported its errors over OTLP"
+	case n > 0:
+		return fmt.Sprintf("%s acknowledged messages despite %s", group, format.Plural(n, "reported error"))
+	case all.Truncated:
+		return fmt.Sprintf("no error was found so far for the messages that %s acknowledged, but the search is incomplete", group)
+	}
+	return fmt.Sprintf("no error was reported for the messages that %s acknowledged in this time range", group)
 }
 
 // WriteErrorCounts writes a table of errors with the number of messages that have each, and notes what it leaves out.

@@ -99,7 +99,8 @@ func (x *explanation) message(l *api.MessageLife) {
 	x.Title = x.text("message", "id", m.ID, "topic", m.UserTopic(), "at", m.AppendedMicros,
 		"tag", m.Tag, "withTag", optional("tag", m.Tag), "keys", keys, "withKeys", withKeys, "field", field,
 		"sender", m.ProducerClient, "withSender", optional("sender", m.ProducerClient))
-	x.unreached(l.Unreached)
+	expected, branches := splitOptional(l.Unreached)
+	x.unreached(expected)
 	if c := l.Clock; c.Sure && c.BehindMicros > 0 {
 		x.add(x.text("clock", "behind", c.BehindMicros), "")
 	}
@@ -123,6 +124,7 @@ func (x *explanation) message(l *api.MessageLife) {
 			x.addCaveat(x.textWithGap("groups-unknown", p, "topic", s.Topic))
 		}
 	}
+	x.unreached(branches)
 }
 
 func (x *explanation) verdict(v *verdict.Verdict) {
@@ -217,7 +219,8 @@ func (x *explanation) trace(ctx context.Context, j *api.KeyJourney) {
 // journey adds the messages of a key or a trace, and the problems of their topics and groups.
 func (x *explanation) journey(ctx context.Context, j *api.KeyJourney) {
 	x.subject.Journey = j
-	x.unreached(j.Unreached)
+	expected, branches := splitOptional(j.Unreached)
+	x.unreached(expected)
 	if v := j.Urgent; v != nil && len(j.Stops) > 1 {
 		sentence, _ := x.verdictText(v)
 		x.add(sentence, "/groups/"+call.Escape(v.Group))
@@ -243,6 +246,19 @@ func (x *explanation) journey(ctx context.Context, j *api.KeyJourney) {
 		x.add(x.groupText("omitted", "count", n), "/")
 	}
 	x.addMigration()
+	x.unreached(branches)
+}
+
+// splitOptional separates the steps that only a share of the keys takes. Their absence is normal, so they belong at the end.
+func splitOptional(steps []journey.UnreachedStep) (expected, branches []journey.UnreachedStep) {
+	for _, u := range steps {
+		if u.State == journey.StepOptional {
+			branches = append(branches, u)
+		} else {
+			expected = append(expected, u)
+		}
+	}
+	return expected, branches
 }
 
 // unreached adds the steps of flows that do not have a key.

@@ -68,7 +68,7 @@ export const replays = {
       'This step has never passed on nearly all keys, so some have probably stopped on purpose. The replay handles those again too.',
     'still-online': 'A selected consumer is still online, and may receive the replayed messages. Stop it first.',
     unacknowledged:
-      'The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.',
+      'The consumers hold messages that they have not acknowledged yet, and the selection does not include those. If you need them too, preview again in a few seconds with a later end.',
     offline: "No consumer is online. The messages will wait in the group's retry topic.",
     paused: 'The group is paused. The replay waits until you resume what is paused.',
     unindexed: 'The business IDs of some messages in this range are not indexed, so the selection may miss them.',

@@ -8,6 +8,7 @@ export const waterfall = {
   time: 'Time',
   details: 'Details',
   legend: 'Solid: work. Hatched: waiting. Dashed: inferred. Diamond: an event. Shaded: a long gap, drawn shorter.',
+  ackedWithError: 'acked with error',
   states: {
     consumed: 'consumed',
     dead: 'dead letter',

@@ -7,6 +7,7 @@ export const waterfall: typeof en = {
   time: '时间',
   details: '详情',
   legend: '实心：处理；斜线：等待；虚线：推断；菱形：事件；阴影：被压缩的长时间间隔。',
+  ackedWithError: '已消费但有错误',
   states: {
     consumed: '已消费',
     dead: '死信',

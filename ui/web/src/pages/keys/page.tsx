@@ -17,7 +17,7 @@ import { SimilarKeys } from '../../components/similar-keys'
 import { CopyButton } from '../../components/inline'
 import { ResendButton } from '../message/actions'
 import { noVerdictsText } from '../message/verdicts'
-import { AnswerLine } from '../waterfall/answer'
+import { AnswerLine, OptionalSteps } from '../waterfall/answer'
 import { MiddleCut } from '../waterfall/cells'
 import { RowPanel } from '../waterfall/panel'
 import { useStory } from '../waterfall/story'
@@ -98,6 +98,7 @@ function Journey({ kind, journey: j }: { kind: Kind; journey: KeyTimeline }): Re
             )}
             <Notes journey={j} />
             <Waterfall {...story} />
+            {!isShared(j) && <OptionalSteps unreached={j.unreached} />}
             <Unindexed ranges={j.unindexed} value={j.key} searched={j} />
           </>
         )}

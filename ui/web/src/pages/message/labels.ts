@@ -26,8 +26,15 @@ const tones: Record<string, { tone: Tone; sign: string }> = {
   'not-subscribed': { tone: 'none', sign: '–' },
 }
 
-export const toneOf = (v: Pick<Verdict, 'state' | 'unused'>) =>
-  tones[v.unused ? 'not-subscribed' : v.state] ?? { tone: 'none' as Tone, sign: '?' }
+export const ackedWithErrorMark = { tone: 'warn' as Tone, sign: '!' }
+
+export const isAckedWithError = (v: Pick<Verdict, 'state' | 'reports'>): boolean =>
+  v.state === 'consumed' && (v.reports ?? []).some((r) => r.code === 'acked-with-error')
+
+export function toneOf(v: Pick<Verdict, 'state' | 'unused' | 'reports'>): { tone: Tone; sign: string } {
+  if (isAckedWithError(v)) return ackedWithErrorMark
+  return tones[v.unused ? 'not-subscribed' : v.state] ?? { tone: 'none', sign: '?' }
+}
 
 export function describeItem(i: Item, t: Dictionary): string {
   if (i.kind === 'led') return t.lifecycle.leaderTerm((i.raw as Leadership).node, String((i.raw as Leadership).term))

@@ -11,7 +11,7 @@ import { entriesOf } from '../../lib/waterfall/rows'
 import { StatusMessage, Loaded } from '../../components/states'
 import { Tabs } from '../../components/panel'
 import { AppLink } from '../../components/inline'
-import { AnswerLine } from '../waterfall/answer'
+import { AnswerLine, OptionalSteps } from '../waterfall/answer'
 import { RowPanel } from '../waterfall/panel'
 import { useStory } from '../waterfall/story'
 import { Waterfall } from '../waterfall/waterfall'
@@ -103,6 +103,7 @@ function MessageDetail({ id, lifecycle }: { id: string; lifecycle: MessageLifecy
           onChange={(x) => set({ tab: x === 'waterfall' ? undefined : x, event: undefined })}
         />
         {tab === 'waterfall' && <Waterfall {...story} />}
+        {tab === 'waterfall' && <OptionalSteps unreached={lifecycle.unreached} />}
         {tab === 'waterfall' && <RelatedEvents lifecycle={lifecycle} />}
         {tab === 'body' && <BodyTab id={id} copies={copies} />}
         {tab === 'steps' && <StepsTab lifecycle={lifecycle} model={model} />}

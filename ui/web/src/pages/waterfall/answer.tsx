@@ -14,7 +14,7 @@ type Props = { answer: Answer; nobody: string; unreached?: UnreachedStep[] }
 /** A step that the key has missed comes first, and replaces a headline that only says who has consumed it. */
 export function AnswerLine({ answer, nobody, unreached = [] }: Props): ReactNode {
   const missed = unreached.filter((u) => u.state === 'missed')
-  const others = unreached.filter((u) => u.state !== 'missed')
+  const others = unreached.filter((u) => u.state !== 'missed' && u.state !== 'optional')
   const isAllConsumed = answer.kind === 'finished' && answer.held.length === 0 && !answer.partial
   return (
     <>
@@ -24,16 +24,26 @@ export function AnswerLine({ answer, nobody, unreached = [] }: Props): ReactNode
         </Sentence>
       ))}
       {!(missed.length > 0 && isAllConsumed) && <Outcome answer={answer} nobody={nobody} />}
-      {others.length > 0 && (
-        <ul className="wf-notes dim" data-test="unreached">
-          {others.map((u) => (
-            <li key={u.page}>
-              ○ {u.text} <PageLink page={u.page} />
-            </li>
-          ))}
-        </ul>
-      )}
+      <StepNotes steps={others} />
     </>
+  )
+}
+
+/** The steps that only a share of the keys takes. Their absence is normal, so they belong below the waterfall. */
+export function OptionalSteps({ unreached = [] }: Pick<Props, 'unreached'>): ReactNode {
+  return <StepNotes steps={unreached.filter((u) => u.state === 'optional')} />
+}
+
+function StepNotes({ steps }: { steps: UnreachedStep[] }): ReactNode {
+  if (steps.length === 0) return null
+  return (
+    <ul className="wf-notes dim" data-test="unreached">
+      {steps.map((u) => (
+        <li key={u.page}>
+          ○ {u.text} <PageLink page={u.page} />
+        </li>
+      ))}
+    </ul>
   )
 }
 

@@ -8,7 +8,7 @@ import { copiesOf } from '../../lib/waterfall/model'
 import { workMicros, type Line, type Row } from '../../lib/waterfall/rows'
 import { isLong, nameClass } from '../../lib/names'
 import { Swatch } from '../../components/inline'
-import { describeItem, toneOf, type Tone } from '../message/labels'
+import { ackedWithErrorMark, describeItem, isAckedWithError, toneOf, type Tone } from '../message/labels'
 
 /** The verdict and the error in the page's headline, which the rows do not repeat. */
 export type Said = { verdict?: Verdict; errorId?: string }
@@ -77,6 +77,7 @@ function resultOf(row: Row, t: Dictionary): Result {
   if (row.kind === 'attempt') return attemptResult(row, t)
   if (row.kind === 'more' || row.kind === 'resent' || !row.verdict) return { tone: '', sign: '', text: '' }
   if (row.verdict.unused) return { ...toneOf(row.verdict), text: t.lists.unused.filter }
+  if (isAckedWithError(row.verdict)) return { ...ackedWithErrorMark, text: w.ackedWithError }
   return { ...toneOf(row.verdict), text: w.states[row.verdict.state] ?? row.verdict.state }
 }
 
@@ -87,6 +88,8 @@ function attemptResult(row: Row, t: Dictionary): Result {
   const failedCall = row.items.some((i) => i.kind === 'process' && i.tone === 'bad')
   if (has('leaseExpired')) return { tone: 'warn', sign: '↻', text: w.timedOut }
   if (has('sentBack') || has('dead') || failedCall) return { tone: 'bad', sign: '✕', text: w.failed }
+  if (has('ack') && row.reports.some((a) => a.acknowledged && a.errors.length > 0))
+    return { ...ackedWithErrorMark, text: w.ackedWithError }
   if (has('ack')) return { tone: 'ok', sign: '✓', text: w.states.consumed }
   if (has('unanswered')) return { tone: 'warn', sign: '↻', text: w.states.delivered }
   if (has('invisibleChanged')) return { tone: 'warn', sign: '↻', text: w.postponed }
