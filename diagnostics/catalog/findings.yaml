@@ -843,8 +843,8 @@ step-list-repeated:
   en: "Open the flow to list these keys, and check whether the consumers of {next} have handled them twice."
   zh: "打开流程以列出这些 Key，并检查 {next} 的消费者是否重复处理了它们。"
 step-declined:
-  en: "Only {after:percent} of the keys in {from} from {counted:time} to {last:time} reached {next}, down from {before:percent}."
-  zh: "{counted:time} 至 {last:time}，{from} 中只有 {after:percent} 的 Key 到达 {next}，此前为 {before:percent}。"
+  en: "The share of the keys in {from} that have reached {next} fell from {before:percent} to {after:percent} between {counted:time} and {last:time}."
+  zh: "{counted:time} 至 {last:time}，{from} 中到达 {next} 的 Key 比例从 {before:percent} 降至 {after:percent}。"
 step-fewer:
   en: "That is about {lost:count|key|keys} fewer than usual, of {keys:number}, as of {checked:time}."
   zh: "截至 {checked:time}，在 {keys:number} 个 Key 中，比平时少约 {lost:number} 个。"

@@ -203,8 +203,8 @@ advice-blocked:
   en: "Keys reach {awaits} before {step}, and some have not. Look at that step first, and do not replay them for this one."
   zh: "Key 通常先到达 {awaits}，再到达 {step}，而部分 Key 尚未到达前者。请先排查该步骤，不要为当前步骤重放它们。"
 advice-usual:
-  en: "This is usual: {share:percent} of the keys have reached {step} ever since {since:time}. The step probably filters on purpose, so no replay is offered. If it used to pass on more, start the range at that time."
-  zh: "这属于常态：自 {since:time} 起，到达 {step} 的 Key 一直为 {share:percent}。该步骤很可能是有意过滤，因此不提供重放。如果过去的比例更高，请将时间范围的起点设到那时。"
+  en: "This is usual: about {share:percent} of the keys have reached {step} ever since {since:time}. The step probably filters on purpose, so no replay is offered. A small loss can hide in that share: if you know of a fault, choose its time as the range (--from and --to)."
+  zh: "这属于常态：自 {since:time} 起，到达 {step} 的 Key 一直约为 {share:percent}。该步骤很可能是有意过滤，因此不提供重放。少量丢失可能无法从该比例看出：如果已知发生过故障，请将时间范围设为故障时段（--from 和 --to）。"
 advice-still:
   en: "Usually {share:percent} of the keys reach {step}, but none has since {since:time}. They may be waiting inside the application, so no replay is offered until newer keys arrive."
   zh: "通常有 {share:percent} 的 Key 到达 {step}，但自 {since:time} 起没有任何 Key 到达。它们可能仍在应用内部等待，因此在较新的 Key 到达之前不提供重放。"

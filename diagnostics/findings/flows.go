@@ -101,6 +101,9 @@ func (b *BrokenStep) DeclineFinding() Finding {
 	if b.Exact {
 		f.note("step-fewer", "")
 	}
+	if b.After == 0 {
+		f.note("step-held", "")
+	}
 	b.noteSender(f)
 	return *f.advise("step-check-decline", b.page(""))
 }

@@ -65,6 +65,22 @@ func declineOf(all []passage) (before, during []passage, found bool) {
 	return before, slices.Concat(phases[slices.IndexFunc(phases, isLower):]...), true
 }
 
+// declineIn returns the passages before, in and after a period if clearly fewer keys arrived in it, and nil otherwise. A period that
+// the user has chosen needs less evidence than the worst of all possible ones, so it can show a loss that no search would.
+func declineIn(all []passage, p Period) (phases [][]passage) {
+	const minSurpriseOfChosen = 10 // as a G statistic; about one in 600 periods has it by chance
+	before := untilLast(all, func(x passage) bool { return x.AppendedMicros < p.FromMicros })
+	until := untilLast(all, func(x passage) bool { return x.AppendedMicros < p.ToMicros })
+	inside, after := until[len(before):], all[len(until):]
+	outside := slices.Concat(before, after)
+	fit := func(part []passage) float64 { return logLikelihood(countOf(part, passage.isMissing), len(part)) }
+	isLower := shareArrived(inside) <= (1-minDecline)*shareArrived(outside)
+	if len(outside) < minDeclineBaseline || !isLower || 2*(fit(inside)+fit(outside)-fit(all)) < minSurpriseOfChosen {
+		return nil
+	}
+	return slices.DeleteFunc([][]passage{before, inside, after}, func(phase []passage) bool { return len(phase) == 0 })
+}
+
 // isDrift reports whether a straight line explains the missing keys about as well as sudden changes between some phases do.
 func isDrift(phases [][]passage) bool {
 	const costOfChange = 4 // as a log likelihood; the best of many positions fits noise by about that much

@@ -64,9 +64,9 @@ func LinkOf(from trail.FlowStep, f trail.FollowUp, group string) *Link {
 	return l
 }
 
-// ReadHistory returns the history of a link whose keys are of interest from a time on.
-func ReadHistory(ctx context.Context, source Source, l *Link, fromMicros, nowMicros int64) (*History, error) {
-	start := fromMicros - trail.FollowUpLead.Microseconds()
+// ReadHistory returns the history of a link whose keys in a period are in question.
+func ReadHistory(ctx context.Context, source Source, l *Link, asked Period, nowMicros int64) (*History, error) {
+	start := asked.FromMicros - trail.FollowUpLead.Microseconds()
 	s, err := readLink(ctx, source, l, Period{start, nowMicros})
 	if err != nil {
 		return nil, err
@@ -77,7 +77,7 @@ func ReadHistory(ctx context.Context, source Source, l *Link, fromMicros, nowMic
 	// The keys that nothing has overtaken may be waiting, so they say nothing about the usual share.
 	judged := s.judged(m)
 	overtaken := untilLast(judged, func(p passage) bool { return p.AppendedMicros <= h.newestMicros })
-	h.noteHabit(overtaken, m.oneIn)
+	h.noteHabit(overtaken, asked, m.oneIn)
 	if !isUsualRun(len(judged)-len(overtaken), overtaken) {
 		h.StillSinceMicros = h.newestMicros
 	}
@@ -104,16 +104,18 @@ func readLink(ctx context.Context, source Source, l *Link, p Period) (*Survey, e
 	return s, s.readRedeliveries(ctx, q.Known)
 }
 
-func (h *History) noteHabit(judged []passage, oneIn uint64) {
+func (h *History) noteHabit(judged []passage, asked Period, oneIn uint64) {
 	if len(judged) > 0 {
 		h.FromMicros = judged[0].AppendedMicros
 		h.keysPerMicro = float64(len(judged)) * float64(oneIn) / float64(judged[len(judged)-1].AppendedMicros-h.FromMicros+1)
 	}
-	if isSteady(judged) {
-		h.Habit, h.Share = PassesSome, shareArrived(judged)
-		return
-	}
 	phases := phasesOf(judged)
+	if isSteady(judged) {
+		if phases = declineIn(judged, asked); phases == nil {
+			h.Habit, h.Share = PassesSome, shareArrived(judged)
+			return
+		}
+	}
 	for _, phase := range phases {
 		if len(phase) >= minBaseline || len(phases) == 1 {
 			h.Share = max(h.Share, shareArrived(phase))

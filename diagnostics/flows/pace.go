@@ -145,7 +145,7 @@ func quietMicros(late []passage) int64 {
 // so they are no evidence of a queue.
 func (s *Survey) deliveredOnce(l *Link, all []passage) []passage {
 	return slices.DeleteFunc(slices.Clone(all), func(p passage) bool {
-		return p.state != reached || slices.ContainsFunc(p.redeliveredTo, l.maySend)
+		return p.state != reached || slices.ContainsFunc(p.redeliveredTo, l.maySend) || slices.Contains(p.redeliveredTo, otherInput)
 	})
 }
 
@@ -160,12 +160,17 @@ func (l *Link) maySend(group string) bool {
 // readRedeliveries notes the retries and replays of the messages on those links that have slow keys.
 func (s *Survey) readRedeliveries(ctx context.Context, links []*Link) error {
 	var topics []string
-	slow := map[string][]*seen{} // by ID
+	slow := map[string][]*seen{} // by the ID of a message that they needed
 	for _, l := range links {
 		m := s.measure(l)
 		for _, p := range m.passages {
-			if p.state == reached && p.took > minUsual.Microseconds()/2 && !slices.Contains(slow[p.ID], p.seen) {
-				slow[p.ID], topics = append(slow[p.ID], p.seen), append(topics, l.From.Topic)
+			if p.state != reached || p.took <= minUsual.Microseconds()/2 {
+				continue
+			}
+			for _, input := range s.inputsOf(l, p.seen, m.oneIn) {
+				if !slices.Contains(slow[input.ID], p.seen) {
+					slow[input.ID], topics = append(slow[input.ID], p.seen), append(topics, input.Topic)
+				}
 			}
 		}
 	}
@@ -175,12 +180,36 @@ func (s *Survey) readRedeliveries(ctx context.Context, links []*Link) error {
 	slices.Sort(topics)
 	return s.source.Redeliveries(ctx, s.q.FromMicros, s.endMicros, slices.Compact(topics), func(copied *trail.Message) {
 		for _, m := range slow[copied.ID] {
-			if group := copied.Owner(); !slices.Contains(m.redeliveredTo, group) {
+			group := copied.Owner()
+			if m.ID != copied.ID {
+				group = otherInput
+			}
+			if !slices.Contains(m.redeliveredTo, group) {
 				m.redeliveredTo = append(m.redeliveredTo, group)
 				clear(s.measured)
 			}
 		}
 	})
+}
+
+// otherInput replaces the group in seen.redeliveredTo if the retry or replay was of another input of a join.
+const otherInput = ""
+
+// inputsOf returns a message, and those with its key in a link's predecessors.
+func (s *Survey) inputsOf(l *Link, m *seen, oneIn uint64) []*seen {
+	inputs := []*seen{m}
+	if len(l.Predecessors) == 0 {
+		return inputs
+	}
+	x := s.index(max(oneIn, 1))
+	for _, n := range x.names[m] {
+		for _, other := range x.byName[n] {
+			if slices.Contains(l.Predecessors, other.step) {
+				inputs = append(inputs, other)
+			}
+		}
+	}
+	return inputs
 }
 
 // markRedelivered marks the stops whose messages have just been retried or replayed as underway.

@@ -400,3 +400,40 @@ func TestAStepThatFiltersCanBeLateOrStandStill(t *testing.T) {
 		}
 	}
 }
+
+func TestASmallLossAtAFilterShowsInItsOwnRange(t *testing.T) {
+	w := newWorld()
+	w.each(2500, func(i int, at int64, key string) {
+		isLost := i >= 1500 && i < 2200 && i%10 == 0
+		if w.send("a", at, key, "g@sender of b"); i%2 == 0 && !isLost {
+			w.send("b", at+w.about(20*ms), key)
+		}
+	})
+	l := w.survey(t).Links[0]
+	for asked, want := range map[Period]Habit{{0, 500}: PassesSome, {0, 140}: PassesSome, {300, 440}: Unsettled} {
+		h, err := ReadHistory(t.Context(), w, l, Period{begin + asked.FromMicros*second, begin + asked.ToMicros*second}, w.now)
+		if err != nil || h.Habit != want {
+			t.Errorf("in %v, got %+v, %v", asked, h, err)
+		}
+	}
+}
+
+// Half of the keys never get the second input, and rightly stop.
+func TestAReplayOfOneInputDoesNotMakeTheOtherLate(t *testing.T) {
+	w := newWorld()
+	w.each(500, func(i int, at int64, key string) {
+		if w.send("meal", at, key, "h@sender of pickup"); i%2 == 0 {
+			return
+		}
+		w.send("rider", at+w.about(50*ms), key, "g@sender of pickup")
+		if i >= 300 && i < 360 {
+			w.redeliver(590 * second)
+			at = 590 * second
+		}
+		w.send("pickup", at+100*ms, key)
+	})
+	s := w.survey(t)
+	if r := s.RowOf(s.LinkBetween(trail.FlowStep{Topic: "meal"}, trail.FlowStep{Topic: "pickup"})); r.Late > 0 || r.Missing != 250 {
+		t.Errorf("got %+v", r)
+	}
+}

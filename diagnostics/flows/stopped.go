@@ -270,7 +270,7 @@ func (s *Survey) Repeated(ctx context.Context, r *Row) (stops []Stop, isExact bo
 // History reads the history of a row's link until now, and corrects the row by it. The range alone may show neither how the step
 // used to work, nor whether its keys are still arriving.
 func (s *Survey) History(ctx context.Context, r *Row) (*History, error) {
-	h, err := ReadHistory(ctx, s.source, r.link, s.q.FromMicros, s.q.NowMicros)
+	h, err := ReadHistory(ctx, s.source, r.link, Period{s.q.FromMicros, s.q.ToMicros}, s.q.NowMicros)
 	if err != nil {
 		return nil, err
 	}

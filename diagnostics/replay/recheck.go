@@ -57,7 +57,7 @@ func (s *Sources) history(ctx context.Context, j *Job) (*flows.History, error) {
 			return nil, selectionError(sel, err)
 		}
 	}
-	h, err := flows.ReadHistory(ctx, s.Trail, flows.LinkOf(from, f, j.Group), sel.FromMicros, now)
+	h, err := flows.ReadHistory(ctx, s.Trail, flows.LinkOf(from, f, j.Group), flows.Period{FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}, now)
 	return h, selectionError(sel, err)
 }
 
