@@ -41,7 +41,7 @@ export const findings = {
     cluster: 'Open cluster',
     review: 'Review',
     analysis: 'Analyze',
-    flows: 'Show these keys',
+    flows: 'Open flow',
     reconciliation: 'Reconcile',
     transactions: 'View transactions',
     other: 'Open',

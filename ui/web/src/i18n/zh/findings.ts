@@ -42,7 +42,7 @@ export const findings: typeof english = {
     cluster: '查看集群',
     review: '复盘',
     analysis: '分析',
-    flows: '查看这些 Key',
+    flows: '打开流程',
     reconciliation: '对账',
     transactions: '查看事务消息',
     other: '查看',
