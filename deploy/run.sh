@@ -19,8 +19,8 @@ export CONTRAIL_REMOTING_LISTEN=${CONTRAIL_REMOTING_LISTEN:-127.0.0.1:10911} CON
 serve() {
   server=
   trap '' INT # Ctrl-C signals the whole process group, but this loop must outlive the broker
-  # A second TERM would end the wait while the broker is still writing.
-  trap 'trap "" TERM; kill $server 2>/dev/null || true; wait; exit 0' TERM
+  # A second TERM can interrupt the wait while the broker is still writing, so the wait is repeated.
+  trap 'kill $server 2>/dev/null || true; until wait; do :; done; exit 0' TERM
   while true; do
     local started=$SECONDS code=0
     "$bin/contrail" serve --dir run/data --otlp "$otlp" >> run/contrail.log 2>&1 9>&- & server=$!
