@@ -174,8 +174,8 @@ func (h *healthy) look(when string) {
 func (h *healthy) sendsOn() {
 	type line struct{ FromKind, From, ToKind, To, Proof string }
 	want := []line{{"group", "billing-java", "topic", "java-paid", "process"},
-		{"group", "billing-go", "topic", "go-paid", "process"},
-		{"group", "calm-grpc-invoicing", "topic", "calm-grpc-paid", "process"},
+		{"group", "billing-go", "topic", "go-paid", "keys"},
+		{"group", "calm-grpc-invoicing", "topic", "calm-grpc-paid", "keys"},
 		{"topic", "orders", "group", "billing-go", "recorded"}}
 	for end := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
 		got := ask[struct{ Map struct{ Lines []line } }](h.t, h.p, "/map").Map
