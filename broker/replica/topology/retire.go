@@ -10,6 +10,10 @@ import (
 type Retirement struct {
 	Since   int64 `json:"since"`
 	Removed bool  `json:"removed,omitempty"`
+	// RemovedAt is the time of the removal, in Unix milliseconds. Release e2119eae records neither it nor Forced, so Forced
+	// means nothing if RemovedAt is 0.
+	RemovedAt int64 `json:"removedAt,omitempty"`
+	Forced    bool  `json:"forced,omitempty"` // whether the removal was allowed to discard messages
 }
 
 // CheckRetirable returns an error unless the cluster has or had the group, and can do without it.
@@ -48,7 +52,7 @@ func (p Topology) Unretire(group string) (Topology, error) {
 }
 
 // RemoveGroup returns the topology without a retired group.
-func (p Topology) RemoveGroup(group string) (Topology, error) {
+func (p Topology) RemoveGroup(group string, now int64, forced bool) (Topology, error) {
 	r, retired := p.Retired[group]
 	if !retired {
 		return p, fmt.Errorf("broker group %s still gets new messages: run contrail cluster retire-group %[1]s first", group)
@@ -56,7 +60,7 @@ func (p Topology) RemoveGroup(group string) (Topology, error) {
 	if r.Removed {
 		return p, nil
 	}
-	n := p.withRetirement(group, Retirement{Since: r.Since, Removed: true})
+	n := p.withRetirement(group, Retirement{Since: r.Since, Removed: true, RemovedAt: now, Forced: forced})
 	n.Groups = slices.DeleteFunc(n.Groups, func(g Group) bool { return g.Name == group })
 	delete(n.Leaders, group)
 	return n, nil

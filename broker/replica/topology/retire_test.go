@@ -44,11 +44,11 @@ func TestRetireAndRemove(t *testing.T) {
 	}
 	retired := p.Retire("c", 1).Retire("c", 2)
 	resumed, _ := retired.Unretire("c")
-	if _, err := resumed.RemoveGroup("c"); err == nil {
+	if _, err := resumed.RemoveGroup("c", 9, true); err == nil {
 		t.Error("removed a group that is not retired")
 	}
-	removed, err := retired.RemoveGroup("c")
-	if err != nil || len(removed.Groups)+len(removed.Leaders) != 0 || removed.Retired["c"] != (Retirement{1, true}) {
+	removed, err := retired.RemoveGroup("c", 9, true)
+	if err != nil || len(removed.Groups)+len(removed.Leaders) != 0 || removed.Retired["c"] != (Retirement{1, true, 9, true}) {
 		t.Fatalf("%+v, %v", removed, err)
 	}
 	if _, ok := retired.Group("c"); !ok || retired.Retired["c"].Removed {
@@ -59,5 +59,19 @@ func TestRetireAndRemove(t *testing.T) {
 	}
 	if _, err := removed.AddGroup(twoGroups, onPort("c", "31")); err == nil {
 		t.Error("reused the name of a removed group")
+	}
+}
+
+func TestRestoredKeepsOnlyWhatDoesNotReferToTheOldNodes(t *testing.T) {
+	old := Topology{Version: 9, Leaders: map[string]uint64{"a": 2}, Drained: map[uint64]Drain{1: {Since: 1, By: 4}}}
+	if got := old.Restored([]string{"a"}, []uint64{7}).Encode(); string(got) != string(Topology{}.Encode()) {
+		t.Errorf("got %s, want the zero topology", got)
+	}
+	old.Groups = []Group{{Name: "listed", Addrs: map[uint64]string{1: "h:1"}}, {Name: "added", Addrs: map[uint64]string{1: "h:2"}, AddedAt: 3}}
+	old.Retired = map[string]Retirement{"b": {Since: 4, Removed: true, RemovedAt: 5, Forced: true}, "added": {Since: 6}}
+	want := Topology{Version: 9, Retired: old.Retired,
+		Groups: []Group{{Name: "added", InitialMembers: []uint64{7}, Addrs: map[uint64]string{}, AddedAt: 3, Done: true}}}
+	if got := old.Restored([]string{"a", "b", "listed"}, []uint64{7}).Encode(); string(got) != string(want.Encode()) {
+		t.Errorf("got %s, want %s", got, want.Encode())
 	}
 }

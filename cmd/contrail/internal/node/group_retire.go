@@ -159,7 +159,7 @@ func (n *node) obstaclesTo(c inspect.ClusterChange, p topology.Topology) (obstac
 	if c.Kind == inspect.RetireGroup {
 		return obstacles, nil
 	}
-	if _, err := p.RemoveGroup(c.Group); err != nil {
+	if _, err := p.RemoveGroup(c.Group, 0, false); err != nil {
 		return nil, err
 	}
 	b := n.brokers.find(c.Group)

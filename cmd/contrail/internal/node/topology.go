@@ -158,7 +158,7 @@ func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Err
 	case inspect.UnretireGroup:
 		change = func(p topology.Topology) (topology.Topology, error) { return p.Unretire(c.Group) }
 	case inspect.RemoveGroup:
-		change = func(p topology.Topology) (topology.Topology, error) { return p.RemoveGroup(c.Group) }
+		change = func(p topology.Topology) (topology.Topology, error) { return p.RemoveGroup(c.Group, now, c.Force) }
 	case inspect.DrainOf:
 		change = func(p topology.Topology) (topology.Topology, error) { return p.Drain(cluster, c.Node, c.By, now) }
 	case inspect.Undrain:
