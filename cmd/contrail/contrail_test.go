@@ -2,55 +2,15 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 )
-
-// writeLog creates a log with n messages and returns its directory.
-func writeLog(t *testing.T, n int) string {
-	t.Helper()
-	dir := t.TempDir()
-	s, err := service.Open(context.Background(), service.Options{
-		Cluster: "c", Broker: "b", StoreHost: netip.MustParseAddrPort("10.0.0.1:1"), FS: vfs.OS{}, Dir: dir,
-		SegmentBytes: 1 << 20, Durable: true,
-		AutoCreateTopic: true, Log: slog.New(slog.DiscardHandler),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	client, done := service.NewClient(netip.MustParseAddrPort("10.0.0.2:2"), "remoting"), make(chan int)
-	for range n {
-		p := s.Batch(client)
-		p.Add(&service.SendHeader{
-			ProducerGroup: []byte("pg"), Topic: []byte("orders"), DefaultTopic: []byte("TBW102"),
-			DefaultTopicQueueNums: 1, QueueID: 0,
-			Properties: message.AppendProperty(nil, message.PropUniqKey, "ID-of-the-message"),
-		}, []byte("a body that can be found"), service.Token{})
-		p.Submit(func(p *service.Batch) { done <- p.Results[0].Code; p.Release() })
-		if code := <-done; code != 0 {
-			t.Fatal(code)
-		}
-	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
 
 func runCommand(args ...string) (string, error) {
 	c, out := rootCommand(), &bytes.Buffer{}
@@ -58,70 +18,6 @@ func runCommand(args ...string) (string, error) {
 	c.SetArgs(args)
 	err := connect.WithNextStep(c.ExecuteC())
 	return out.String(), err
-}
-
-func TestLogDumpAndVerify(t *testing.T) {
-	dir := writeLog(t, 20)
-	out, err := runCommand("log", "dump", dir)
-	if err != nil || strings.Count(out, "ID-of-the-message") != 20 {
-		t.Fatalf("dump: %v, %d messages", err, strings.Count(out, "ID-of-the-message"))
-	}
-	out, err = runCommand("log", "verify", dir)
-	if err != nil || !strings.Contains(out, "20 messages") {
-		t.Fatalf("verify: %v %s", err, out)
-	}
-	segments, _ := filepath.Glob(filepath.Join(dir, "*.seg"))
-	b, err := os.ReadFile(segments[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := bytes.Index(b, []byte("a body that can be found"))
-	b[at] ^= 1
-	if err := os.WriteFile(segments[0], b, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	out, err = runCommand("log", "verify", dir)
-	if err == nil {
-		t.Fatalf("verify did not detect a flipped bit: %s", out)
-	} else {
-		t.Log(err)
-	}
-}
-
-func TestLogVerifyUsesSingular(t *testing.T) {
-	out, err := runCommand("log", "verify", writeLog(t, 1))
-	if want := " 1 message: ok"; err != nil || !strings.Contains(out, want) {
-		t.Errorf("got %q, %v; want %q", out, err, want)
-	}
-}
-
-func TestClickHouseAddress(t *testing.T) {
-	c := config.Default()
-	c.Trail.Engine = "clickhouse://me:secret@ch:8443/trail?cluster=main&secure=true"
-	o, err := config.ClickHouseAddress(c.Trail.Engine)
-	if err != nil || o.Addr != "ch:8443" || o.User != "me" || o.Password != "secret" || o.Database != "trail" ||
-		o.Cluster != "main" || !o.Secure {
-		t.Fatalf("%+v %v", o, err)
-	}
-	o, err = config.ClickHouseAddress("clickhouse://me:a,b@ch1:8123,[::1]:8123/trail?cluster=main")
-	if err != nil || o.Addr != "ch1:8123,[::1]:8123" || o.Password != "a,b" || o.Database != "trail" ||
-		o.Cluster != "main" {
-		t.Fatalf("replicas: %+v %v", o, err)
-	}
-	o, err = config.ClickHouseAddress("clickhouse://me:a;b@a1:8123,a2:8123; b1:8123/trail?cluster=main")
-	if err != nil || o.Addr != "a1:8123,a2:8123;b1:8123" || o.Password != "a;b" {
-		t.Errorf("two shards: %+v, %v", o, err)
-	}
-	for _, wrong := range []string{
-		"mysql://me:secret@ch", "clickhouse://me:secret@", "clickhouse://me:secret@ch1:8123,/trail?cluster=main",
-		"clickhouse://me:secret@ch1:8123;ch2:8123/trail", "clickhouse://me:secret@ch1:8123;/trail?cluster=main",
-		"clickhouse://me:secret@ch1:x,ch2:1?cluster=main",
-		"clickhouse://me:secret@ch1:8123,ch2:8123/trail", // without a cluster, rows would be scattered across the servers
-	} {
-		if _, err := config.ClickHouseAddress(wrong); err == nil || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%s: got %v, want an error without the password", wrong, err)
-		}
-	}
 }
 
 // TestMessageCommands runs the message commands against a fake console. Control characters in

@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 )
 
 var (
@@ -67,7 +69,7 @@ func checkCommandLine(words []string, inline bool) error {
 		return nil
 	}
 	if rest := c.Flags().Args(); err == nil && c.HasSubCommands() && c.Args == nil && len(rest) > 0 {
-		err = rejectUnknown(c, rest)
+		err = cli.RejectUnknown(c, rest)
 	}
 	if err == nil {
 		err = c.ValidateArgs(c.Flags().Args())

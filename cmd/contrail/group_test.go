@@ -61,18 +61,6 @@ func TestResetOffset(t *testing.T) {
 	}
 }
 
-func TestResetOfATopicWithoutSubscribers(t *testing.T) {
-	for _, unsubscribed := range []bool{false, true} {
-		var out strings.Builder
-		plan := []admin.OffsetReset{{}}
-		plan[0].Committed, plan[0].Again, plan[0].Unsubscribed = 2, 2, unsubscribed
-		err := (&offsetReset{group: "billing", topic: "orders"}).show(&out, plan)
-		if err != nil || strings.Contains(out.String(), "do not subscribe") != unsubscribed {
-			t.Errorf("unsubscribed = %t: %v\n%s", unsubscribed, err, &out)
-		}
-	}
-}
-
 func TestLiteTopicImpliesOrdered(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	for name, want := range map[string]bool{"implied": true, "explicit": false} {
@@ -95,5 +83,15 @@ func TestCreateRejectsOrderByKeyWithoutEffect(t *testing.T) {
 		if g, _ := svc.Admin.Group("dispatch"); err == nil || !strings.Contains(err.Error(), "orderByKey") || g.OrdersByKey() {
 			t.Errorf("%s: got %v and the group %+v", flag, err, g)
 		}
+	}
+}
+
+func TestSeveralGroupsCanBeMarkedAtOnce(t *testing.T) {
+	c, args, err := rootCommand().Find([]string{"group", "mark-unused", "mail", "stock"})
+	if err == nil {
+		err = c.ValidateArgs(args)
+	}
+	if err != nil {
+		t.Error(err)
 	}
 }

@@ -76,13 +76,13 @@ func TestImportBrokerConf(t *testing.T) {
 
 func TestImportBrokerConfOutcomes(t *testing.T) {
 	for line, want := range map[string]string{
-		"maxMessageSize=65536": keyConverted, "maxMessageSize=8MB": keyInvalid, "maxMessageSize=99999999": keyInvalid,
-		"brokerIP1=${IP}": keyInvalid, "brokerIP1=0.0.0.0": keyInvalid, "listenPort=9876": keyInvalid, "aclEnable=yes": keyInvalid,
-		"storePathRootDir=/store": keyManual, "deleteWhen=04": keyUnnecessary, "diskMaxUsedSpaceRatio=88": keyNoEquivalent,
+		"maxMessageSize=65536": "converted", "maxMessageSize=8MB": "invalid", "maxMessageSize=99999999": "invalid",
+		"brokerIP1=${IP}": "invalid", "brokerIP1=0.0.0.0": "invalid", "listenPort=9876": "invalid", "aclEnable=yes": "invalid",
+		"storePathRootDir=/store": "manual", "deleteWhen=04": "unnecessary", "diskMaxUsedSpaceRatio=88": "no-equivalent",
 	} {
 		out, err := runCommand("import", fileWith(t, line), "--output", "json")
-		var keys []convertedKey
-		if json.Unmarshal([]byte(out), &keys) != nil || keys[0].Outcome != want || (err != nil) != (want == keyInvalid) {
+		var keys []struct{ Outcome string }
+		if json.Unmarshal([]byte(out), &keys) != nil || keys[0].Outcome != want || (err != nil) != (want == "invalid") {
 			t.Errorf("%s: %v, %s; want %s", line, err, out, want)
 		}
 	}
@@ -101,12 +101,12 @@ accounts:
   - {accessKey: operator, secretKey: hunter22}
 `)
 	for _, step := range []struct{ flag, want string }{
-		{"--yes=false", outcomeReady}, {"--yes", outcomeCreated}, {"--yes", outcomeExists},
+		{"--yes=false", "ready"}, {"--yes", "made"}, {"--yes", "here already"},
 	} {
 		out, err := runCommand("import", path, step.flag, "--output", "json", "--broker", addr, "--access-key", "admin", "--secret-file", secret)
-		var r []importResult
+		var r []struct{ Outcome string }
 		if json.Unmarshal([]byte(out), &r) != nil || err == nil || strings.Contains(out, "hunter22") ||
-			r[0].Outcome != step.want || r[1].Outcome != step.want || r[2].Outcome != outcomeRejected {
+			r[0].Outcome != step.want || r[1].Outcome != step.want || r[2].Outcome != "refused" {
 			t.Fatalf("%s: %v\n%s", step.flag, err, out)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -153,20 +152,6 @@ func TestImportUnusualTopics(t *testing.T) {
 	}
 	if g, _ := svc.Admin.Group("old"); !g.ConsumeEnable || g.RetryMaxTimes != 3 || g.RetryQueues != 1 {
 		t.Errorf("settings that the source omits did not get their defaults: %+v", g)
-	}
-}
-
-// An interrupted import resumes in the broker groups that still lack an item.
-func TestImportResumes(t *testing.T) {
-	r := importResult{Settings: "FIFO, 6 queues"}
-	in := []inspect.BrokerGroup{{Name: "broker-a"}, {Name: "broker-b"}}
-	if without := r.markExisting("FIFO, 4 queues", []string{"broker-a"}, in); len(without) != 1 ||
-		without[0].Name != "broker-b" || r.Note != "exists only in broker-a, with FIFO, 4 queues" {
-		t.Errorf("%+v: %s", without, r.Note)
-	}
-	if without := r.markExisting(r.Settings, []string{"broker-a", "broker-b"}, in); len(without) != 0 || r.Note != "" ||
-		r.Outcome != outcomeExists {
-		t.Errorf("%+v: %+v", without, r)
 	}
 }
 

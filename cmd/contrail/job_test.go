@@ -13,7 +13,6 @@ import (
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
 // startJobNode starts a console that responds with a progress line, and then calls finish.
@@ -77,17 +76,6 @@ func TestJobIsCanceled(t *testing.T) {
 	}
 	if _, err := runCommand("review", "--timeout=50ms", "--server", server); err == nil || !strings.Contains(err.Error(), "--timeout 50ms") {
 		t.Errorf("got %v", err)
-	}
-}
-
-func TestProgressReplacesItsLine(t *testing.T) {
-	var screen strings.Builder
-	for _, p := range []*api.JobProgress{{Waiting: true}, {}, {Done: 1, Total: 4}, nil} {
-		showProgress(&screen, catalog.Locale{}, p)
-	}
-	lines := strings.Split(screen.String(), "\r\x1b[K")
-	if len(lines) != 5 || lines[1] == lines[2] || !strings.Contains(lines[3], "25%") || lines[4] != "" {
-		t.Errorf("got %q", lines)
 	}
 }
 

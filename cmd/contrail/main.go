@@ -7,17 +7,30 @@ import (
 	"net/url"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/cmd/contrail/alerting"
+	"github.com/contrailmq/contrail/cmd/contrail/backups"
+	"github.com/contrailmq/contrail/cmd/contrail/clusters"
+	"github.com/contrailmq/contrail/cmd/contrail/diagnose"
+	"github.com/contrailmq/contrail/cmd/contrail/dlq"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/dev"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/node"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
+	"github.com/contrailmq/contrail/cmd/contrail/manifests"
 	"github.com/contrailmq/contrail/cmd/contrail/messages"
+	"github.com/contrailmq/contrail/cmd/contrail/migration"
+	"github.com/contrailmq/contrail/cmd/contrail/offline"
+	"github.com/contrailmq/contrail/cmd/contrail/pending"
+	"github.com/contrailmq/contrail/cmd/contrail/replays"
+	"github.com/contrailmq/contrail/cmd/contrail/resources"
+	"github.com/contrailmq/contrail/cmd/contrail/security"
+	"github.com/contrailmq/contrail/cmd/contrail/serve"
+	"github.com/contrailmq/contrail/cmd/contrail/tracking"
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
@@ -25,11 +38,7 @@ import (
 var version = "dev"
 
 func main() {
-	info, ok := debug.ReadBuildInfo()
-	if ok && version == "dev" && strings.HasPrefix(info.Main.Version, "v") {
-		version = info.Main.Version // built by go install
-	}
-	node.Version, node.Revision = version, revision()
+	cli.SetVersion(version)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if o, child, err := engine.ChildOptionsFromEnv(); child { // a node started this process to run its trail engine
@@ -65,54 +74,28 @@ func exit(err error) {
 func rootCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "contrail", Short: "An observability-first message broker for RocketMQ clients",
-		SilenceUsage: true, SilenceErrors: true, Version: strings.TrimSuffix(version+" "+revision(), " unknown"),
+		Example:      "  contrail serve\n  contrail topic create orders\n  contrail produce orders hello",
+		SilenceUsage: true, SilenceErrors: true, Version: strings.TrimSuffix(cli.Version+" "+cli.Revision, " unknown"),
 	}
 	connect.Define(c)
-	task := func(title string, commands ...*cobra.Command) {
-		c.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-		for _, sub := range commands {
-			sub.GroupID = title
-		}
-		c.AddCommand(commands...)
-	}
-	task("Get started", devCommand(), serveCommand(), messages.ProduceCommand(), messages.ConsumeCommand(), connect.Command(argsFromUse))
-	task("Manage topics and consumer groups", topicCommand(), groupCommand(), schemaCommand(), quotaCommand(), exportCommand(),
-		applyCommand())
-	task("Find out what happened to messages", explainCommand(), waitCommand(), messageCommand(), flowCommand(), reconcileCommand(), statementsCommand())
-	task("Diagnose problems", findingsCommand(), applicationCommand(), reviewCommand(), compareCommand(), changesCommand(), mapCommand(),
-		alertsCommand(), mcpCommand())
-	task("Resend, cancel and resolve messages", dlqCommand(), replayCommand(), scheduleCommand(), txnCommand())
-	task("Control access", userCommand(), teamCommand(), tokenCommand(), maskingCommand(), auditCommand())
-	task("Operate a cluster", append(backupCommands(), clusterCommand(), configCommand(), logCommand(), engineCommand())...)
-	task("Move from Apache RocketMQ", importCommand(), migrateCommand())
-	addExamples(c)
-	addDetails(c)
-	for _, sub := range c.Commands() {
-		if sub.HasSubCommands() && !sub.Runnable() {
-			sub.RunE = rejectUnknown
-			connect.HelpOnly(sub)
-		}
-	}
+	cli.AddTask(c, "Get started",
+		serve.DevCommand(), serve.Command(), messages.ProduceCommand(), messages.ConsumeCommand(), connect.Command(cli.ArgsFromUse))
+	cli.AddTask(c, "Manage topics and consumer groups",
+		resources.TopicCommand(), resources.GroupCommand(), resources.SchemaCommand(), resources.QuotaCommand(),
+		manifests.ExportCommand(), manifests.ApplyCommand())
+	cli.AddTask(c, "Find out what happened to messages",
+		tracking.ExplainCommand(), tracking.WaitCommand(), tracking.MessageCommand(), tracking.FlowCommand(),
+		tracking.ReconcileCommand(), tracking.StatementsCommand())
+	cli.AddTask(c, "Diagnose problems",
+		diagnose.FindingsCommand(), diagnose.ApplicationCommand(), diagnose.ReviewCommand(), diagnose.CompareCommand(),
+		diagnose.ChangesCommand(), diagnose.MapCommand(), alerting.Command(), diagnose.MCPCommand())
+	cli.AddTask(c, "Resend, cancel and resolve messages",
+		dlq.Command(), replays.Command(), pending.ScheduleCommand(), pending.TxnCommand())
+	cli.AddTask(c, "Control access",
+		security.UserCommand(), security.TeamCommand(), security.TokenCommand(), security.MaskingCommand(), security.AuditCommand())
+	cli.AddTask(c, "Operate a cluster",
+		backups.BackupCommand(), backups.RestoreCommand(), clusters.SiteCommand(), clusters.ClusterCommand(),
+		offline.ConfigCommand(), offline.LogCommand(), offline.EngineCommand())
+	cli.AddTask(c, "Move from Apache RocketMQ", migration.ImportCommand(), migration.MigrateCommand())
 	return c
-}
-
-// rejectUnknown is the RunE of commands that only group subcommands. It prints help, or fails if an
-// unknown subcommand was given.
-func rejectUnknown(c *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return fmt.Errorf("%s: unknown command %q; see %s --help", c.CommandPath(), args[0],
-			c.CommandPath())
-	}
-	return c.Help()
-}
-
-func revision() string {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" {
-				return s.Value[:min(12, len(s.Value))]
-			}
-		}
-	}
-	return "unknown"
 }

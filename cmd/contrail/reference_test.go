@@ -43,14 +43,6 @@ func TestEveryCommandIsListedUnderATask(t *testing.T) {
 	}
 }
 
-func TestDetailsBelongToCommands(t *testing.T) {
-	for path := range details {
-		if c, _, err := rootCommand().Find(strings.Fields(path)); err != nil || c.CommandPath() != "contrail "+path {
-			t.Errorf("there is no command %q: %v", path, err)
-		}
-	}
-}
-
 // TestReference checks that docs/cli.md matches the command definitions.
 func TestReference(t *testing.T) {
 	const page, regenerate = "../../docs/cli.md", "go test ./cmd/contrail -run TestReference -update"

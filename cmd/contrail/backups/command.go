@@ -17,14 +17,9 @@ import (
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/storage/objects"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 )
-
-// Shell holds the dependencies that the main program provides to these commands.
-type Shell struct {
-	Args    cobra.PositionalArgs // validates arguments against the command's Use line
-	Version string
-}
 
 // storeFlags holds the flags shared by the backup and restore commands.
 type storeFlags struct {
@@ -59,14 +54,18 @@ func (p *storeFlags) rateLimit() (int64, error) {
 	return n, nil
 }
 
-// Backup returns the "contrail backup" command.
-func Backup(w *Shell) *cobra.Command {
+// BackupCommand returns the "contrail backup" command.
+func BackupCommand() *cobra.Command {
 	p, a, keep := &storeFlags{}, &admin.Client{}, ""
 	c := &cobra.Command{
 		Use:   "backup LOCATION",
 		Short: "Back up a running cluster incrementally to a directory or to s3://BUCKET/PREFIX",
-		Args:  w.Args,
-		RunE:  func(cmd *cobra.Command, args []string) error { return w.backup(cmd, p, a, args[0], keep) },
+		Args:  cli.ArgsFromUse,
+		Long: "Back up a running cluster incrementally to a directory or to s3://BUCKET/PREFIX.\n\n" +
+			"When --keep deletes a backup, its space is freed by the first run with --keep that starts at least a day later.\n\n" +
+			"The manual (docs/backup.md) explains what a backup includes.",
+		Example: "  contrail backup s3://backups/contrail --keep 14d",
+		RunE:    func(cmd *cobra.Command, args []string) error { return p.backup(cmd, a, args[0], keep) },
 	}
 	endpointFlag(c.PersistentFlags())
 	f := c.Flags()
@@ -78,22 +77,28 @@ func Backup(w *Shell) *cobra.Command {
 	f.BoolVar(&p.withoutTrail, "without-trail", false,
 		"do not back up the trail, which is larger than the log if messages are small")
 	list := &cobra.Command{
-		Use: "list LOCATION", Short: "List the backups in a directory or bucket", Args: w.Args,
-		RunE: func(cmd *cobra.Command, args []string) error { return p.list(cmd, args[0]) },
+		Use: "list LOCATION", Short: "List the backups in a directory or bucket", Args: cli.ArgsFromUse,
+		Example: "  contrail backup list /mnt/backups",
+		RunE:    func(cmd *cobra.Command, args []string) error { return p.list(cmd, args[0]) },
 	}
 	list.Flags().StringVar(&p.output, "output", "text", "output format: text or json")
 	verify := &cobra.Command{
 		Use: "verify LOCATION", Short: "Read all backups and report damaged objects, which the next backup replaces",
-		Args: w.Args,
-		RunE: func(cmd *cobra.Command, args []string) error { return verifyStore(cmd, args[0]) },
+		Args:    cli.ArgsFromUse,
+		Example: "  contrail backup verify /mnt/backups",
+		RunE:    func(cmd *cobra.Command, args []string) error { return verifyStore(cmd, args[0]) },
 	}
 	connect.Local(list)
 	connect.Local(verify)
-	c.AddCommand(list, verify)
+	var node cli.NodeFlags
+	salvage := salvageCommand(node.Load)
+	node.Define(salvage)
+	connect.Local(salvage)
+	c.AddCommand(list, verify, salvage)
 	return c
 }
 
-func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, location, keep string) error {
+func (p *storeFlags) backup(cmd *cobra.Command, a *admin.Client, location, keep string) error {
 	out, ctx := cmd.OutOrStdout(), cmd.Context()
 	if c, err := a.Cluster(); err == nil && c.Health != nil && c.Health.Site.IsStandby() {
 		return fmt.Errorf("--broker %s belongs to a standby; back up site %s", a.Addr, c.Health.Site.Peer)
@@ -102,7 +107,7 @@ func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, locat
 	if err != nil {
 		return err
 	}
-	o := backup.Options{Store: store, Program: w.Version, Logf: linePrinter(out)}
+	o := backup.Options{Store: store, Program: cli.Version + " " + cli.Revision, Logf: linePrinter(out)}
 	o.Rate, err = p.rateLimit()
 	if err != nil {
 		return err

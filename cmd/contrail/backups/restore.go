@@ -19,6 +19,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/storage/objects"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
@@ -26,11 +27,20 @@ import (
 	"github.com/contrailmq/contrail/tracing/ship"
 )
 
-// Restore returns the "contrail restore" command. load returns the configuration of the node to restore.
-func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
+// RestoreCommand returns the "contrail restore" command.
+func RestoreCommand() *cobra.Command {
+	var node cli.NodeFlags
+	c := Restore(node.Load)
+	node.Define(c)
+	return c
+}
+
+// Restore is like RestoreCommand, without the flags for a node's settings. load returns the configuration of the node to restore.
+func Restore(load func() (config.Config, error)) *cobra.Command {
 	p, to, standby := &storeFlags{}, "", false
 	c := &cobra.Command{
-		Use: "restore LOCATION", Short: "Restore a node's data directory from a backup, before the node's first start", Args: w.Args,
+		Use: "restore LOCATION", Short: "Restore a node's data directory from a backup, before the node's first start", Args: cli.ArgsFromUse,
+		Example: "  contrail restore /mnt/backups --config /etc/contrail/node.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			at, err := parseTime(to)
 			if err != nil {

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
@@ -100,9 +98,8 @@ func TestInvalidTimesAndRates(t *testing.T) {
 
 // A location without backups is an error rather than a success, because its name may be misspelled.
 func TestLocationWithoutBackups(t *testing.T) {
-	shell := &Shell{Args: cobra.ArbitraryArgs}
 	for _, part := range []string{"list", "verify"} {
-		c := Backup(shell)
+		c := BackupCommand()
 		c.SetArgs([]string{part, filepath.Join(t.TempDir(), "bakcups")})
 		c.SetOut(io.Discard)
 		c.SilenceErrors, c.SilenceUsage = true, true

@@ -17,17 +17,20 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/objects"
 	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// Salvage returns the "contrail backup salvage" command. load returns the configuration of the
+// salvageCommand returns the "contrail backup salvage" command. load returns the configuration of the
 // surviving node.
-func Salvage(w *Shell, load func() (config.Config, error)) *cobra.Command {
+func salvageCommand(load func() (config.Config, error)) *cobra.Command {
 	return &cobra.Command{
-		Use: "salvage LOCATION", Args: w.Args,
+		Use: "salvage LOCATION", Args: cli.ArgsFromUse,
 		Short: "Make a backup from the data directory of a stopped node, after most nodes were lost",
 		Long: "Make a backup from the data directory of a stopped node. Use it when a majority of the nodes is permanently " +
-			"lost, then restore the backup on new nodes. The backup lacks any messages that only the lost nodes had.",
+			"lost, then restore the backup on new nodes. The backup lacks any messages that only the lost nodes had.\n\n" +
+			"The data directory stays in place.\n\n" +
+			"The manual (docs/recovery.md) explains what a salvaged backup lacks.",
 		Example: "  contrail backup salvage /mnt/salvaged --config /etc/contrail/node.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conf, err := load()
@@ -41,7 +44,7 @@ func Salvage(w *Shell, load func() (config.Config, error)) *cobra.Command {
 			}
 			s := salvage{conf: conf, out: cmd.OutOrStdout()}
 			defer s.close()
-			return s.run(cmd, backup.Options{Store: store, Program: w.Version, Logf: linePrinter(s.out)})
+			return s.run(cmd, backup.Options{Store: store, Program: cli.Version + " " + cli.Revision, Logf: linePrinter(s.out)})
 		},
 	}
 }

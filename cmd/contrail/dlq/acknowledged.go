@@ -23,7 +23,7 @@ const ReplayCaution = "A handler can log an error and still do its work, for exa
 	"side job. A replay would handle those messages twice. Check in the code and the data that the work was not done, and replay one error at a time."
 
 // showAcknowledged prints the errors of the messages that a group has acknowledged since a time, which may be empty.
-func (w *Shell) showAcknowledged(cmd *cobra.Command, console *apiclient.Console, group, from string) error {
+func (w *client) showAcknowledged(cmd *cobra.Command, console *apiclient.Console, group, from string) error {
 	q := url.Values{}
 	if from != "" {
 		at, err := parse.Time(from, time.Now())

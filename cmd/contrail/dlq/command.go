@@ -1,38 +1,27 @@
 package dlq
 
 import (
-	"io"
-
 	"github.com/spf13/cobra"
 
-	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 )
 
-// Shell holds the dependencies that the main program provides to the command.
-type Shell struct {
-	// Groups returns the broker groups to query.
-	Groups func() ([]inspect.BrokerGroup, error)
-	// Topics returns the topics that the user may see, including dead-letter topics.
-	Topics func() ([]inspect.Topic, error)
-	// View reports whether to use the console instead of the broker port. Call Groups first.
-	View *connect.View
-	// Show prints either v as JSON, or a heading and a table.
-	Show  func(out io.Writer, v any, head string, table func(io.Writer)) error
-	Limit *int                 // maximum dead letters to list per broker group
-	Args  cobra.PositionalArgs // validates arguments against the command's Use line
-
+// client runs the subcommands of "dlq".
+type client struct {
+	cli.BrokerClient
 	visible map[string]bool // whether a team user may see a topic; nil until it is needed
 }
 
-// Command returns the "contrail dlq" command. The caller adds the connection flags.
-func Command(w *Shell) *cobra.Command {
+// Command returns the "contrail dlq" command.
+func Command() *cobra.Command {
+	w := &client{}
 	c := &cobra.Command{Use: "dlq", Short: "List, export and resend dead letters"}
 	var l listFilter
 	list := &cobra.Command{
 		Use: "list [GROUP]", Short: "List the consumer groups that have dead letters, or one group's dead letters, oldest first",
-		Args: w.Args, Example: "  contrail dlq list billing --reason failed\n  contrail dlq list",
+		Args: cli.ArgsFromUse, Example: "  contrail dlq list billing --reason failed\n  contrail dlq list",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return w.listGroups(cmd)
@@ -45,10 +34,11 @@ func Command(w *Shell) *cobra.Command {
 	var r admin.Resend
 	var change changeFlags
 	resend := &cobra.Command{
-		Use:   "resend GROUP OFFSET…",
-		Short: "Resend dead letters to their consumer group, skipping those already resent",
-		Args:  w.Args,
-		Long:  "Resend dead letters, given the offsets shown by \"dlq list\". A copy of each goes to the group's retry topic, so no other group receives it. Flags can modify the copies; the dead letters themselves never change.",
+		Use:     "resend GROUP OFFSET…",
+		Short:   "Resend dead letters to their consumer group, skipping those already resent",
+		Args:    cli.ArgsFromUse,
+		Long:    "Resend dead letters, given the offsets shown by \"dlq list\". A copy of each goes to the group's retry topic, so no other group receives it. Flags can modify the copies; the dead letters themselves never change.",
+		Example: "  contrail dlq resend billing 0 1 2",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if w.View.Token() {
 				connect.NoEffect(cmd, "with an API token, whose user is recorded", "by")
@@ -64,6 +54,7 @@ func Command(w *Shell) *cobra.Command {
 	resend.Flags().StringVar(&r.By, "by", "", "name of the operator, recorded in the trail")
 	change.flags(resend.Flags())
 	connect.AcceptsToken(list, resend)
-	c.AddCommand(list, connect.Ignores(resend, "limit"), exportCommand(w.Args), w.errorsCommand())
+	c.AddCommand(list, connect.Ignores(resend, "limit"), exportCommand(), w.errorsCommand())
+	w.Flags(c)
 	return c
 }

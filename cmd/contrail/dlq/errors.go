@@ -13,6 +13,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 	"github.com/contrailmq/contrail/ui/api"
@@ -21,12 +22,12 @@ import (
 // resendChunk is the number of dead letters that the API resends in one request.
 const resendChunk = 100
 
-func (w *Shell) errorsCommand() *cobra.Command {
+func (w *client) errorsCommand() *cobra.Command {
 	var console apiclient.Console
 	var resend, from string
 	var acknowledged bool
 	c := &cobra.Command{
-		Use: "errors GROUP", Short: "Group a consumer group's dead letters by the error that its handler reported", Args: w.Args,
+		Use: "errors GROUP", Short: "Group a consumer group's dead letters by the error that its handler reported", Args: cli.ArgsFromUse,
 		Long: "Group a consumer group's dead letters by the error that its handler reported over OTLP. Those without one are " +
 			"grouped by what else they have in common. With --acknowledged, it groups the messages that the group acknowledged despite an error instead.",
 		Example: "  contrail dlq errors billing\n  contrail dlq errors billing --resend 5f0c1e9a7b3d2c48\n  contrail dlq errors billing --acknowledged --from 2h",
@@ -70,7 +71,7 @@ func (w *Shell) errorsCommand() *cobra.Command {
 	return connect.Rejects(c, "groups", "limit")
 }
 
-func (w *Shell) showErrors(out io.Writer, group string, all *api.LetterClusters) error {
+func (w *client) showErrors(out io.Writer, group string, all *api.LetterClusters) error {
 	head := fmt.Sprintf("%s stored for %s%s", format.Plural(all.Total, "dead letter"), group, examined(all))
 	if all.ErrorsReason != "" {
 		head += "; " + all.ErrorsReason
@@ -101,7 +102,7 @@ func examined(all *api.LetterClusters) string {
 	return fmt.Sprintf("; only the newest %d were examined", all.Read)
 }
 
-func (w *Shell) resendCluster(cmd *cobra.Command, console *apiclient.Console, path string, all *api.LetterClusters) error {
+func (w *client) resendCluster(cmd *cobra.Command, console *apiclient.Console, path string, all *api.LetterClusters) error {
 	var letters []api.LetterRef
 	for broker, offsets := range all.Clusters[0].Open {
 		for _, offset := range slices.Backward(offsets) {

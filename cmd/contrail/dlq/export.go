@@ -15,6 +15,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 )
 
@@ -38,10 +39,16 @@ type export struct {
 	bodies       bool
 }
 
-func exportCommand(args cobra.PositionalArgs) *cobra.Command {
+func exportCommand() *cobra.Command {
 	var e export
 	c := &cobra.Command{
-		Use: "export GROUP", Short: "Write a group's dead letters and their bodies to a file", Args: args,
+		Use: "export GROUP", Short: "Write a group's dead letters and their bodies to a file", Args: cli.ArgsFromUse,
+		Long: "Write a group's dead letters and their bodies to a file.\n\n" +
+			"The newest dead letters come first. If the export reaches its size limit, its last line says so and the command " +
+			"exits with an error; export the older dead letters with --to.\n\n" +
+			"Bodies are decompressed, and encoded in Base64 if they are not text. If an exported body differs from the " +
+			"original, the field bodyNote says why. The format json has the same fields as Huawei Cloud's export. In CSV, a " +
+			"cell that starts like a formula gets a leading apostrophe, so that spreadsheets do not run it.",
 		Example: "  contrail dlq export billing --file billing.xlsx\n  contrail dlq export billing --from 2h | jq .body",
 		RunE:    func(cmd *cobra.Command, args []string) error { return e.run(cmd, args[0]) },
 	}

@@ -38,7 +38,7 @@ func TestExport(t *testing.T) {
 		}
 		c := &cobra.Command{}
 		connect.Define(c)
-		c.AddCommand(exportCommand(cobra.ExactArgs(1)))
+		c.AddCommand(exportCommand())
 		c.SilenceUsage, c.SilenceErrors = true, true
 		c.SetArgs([]string{"export", group, "--server", console.URL, "--file", file, "--from", "2026-11-24T14:03:02Z"})
 		err := c.Execute()

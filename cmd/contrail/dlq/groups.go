@@ -24,14 +24,14 @@ type groupTotal struct {
 }
 
 // listGroups lists the consumer groups that have dead letters, starting with the one that has the most.
-func (w *Shell) listGroups(cmd *cobra.Command) error {
+func (w *client) listGroups(cmd *cobra.Command) error {
 	for _, name := range []string{"offset", "reason"} {
 		if cmd.Flags().Changed(name) {
 			return fmt.Errorf("--%s needs a consumer group: contrail dlq list GROUP", name)
 		}
 	}
 	connect.NoEffect(cmd, "without a consumer group", "limit")
-	topics, err := w.Topics()
+	topics, err := w.Topics("")
 	if err != nil {
 		return err
 	}

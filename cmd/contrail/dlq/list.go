@@ -38,11 +38,11 @@ var (
 	reasonNames = strings.Join(reasons, ", ")
 )
 
-func (w *Shell) list(out io.Writer, group string, l listFilter) error {
+func (w *client) list(out io.Writer, group string, l listFilter) error {
 	if l.reason != "" && !slices.Contains(reasons, l.reason) {
 		return fmt.Errorf("invalid --reason %q: must be one of %s", l.reason, reasonNames)
 	}
-	groups, err := w.Groups()
+	groups, err := w.SelectedGroups()
 	if err != nil {
 		return err
 	}
@@ -88,8 +88,8 @@ func (w *Shell) list(out io.Writer, group string, l listFilter) error {
 }
 
 // fetch returns up to w.Limit matching dead letters from one broker group, oldest first.
-func (w *Shell) fetch(g *inspect.BrokerGroup, group string, l listFilter) (api.DeadLetterQueue, error) {
-	limit := *w.Limit
+func (w *client) fetch(g *inspect.BrokerGroup, group string, l listFilter) (api.DeadLetterQueue, error) {
+	limit := w.Limit
 	chunk := limit
 	if l.reason != "" && limit > 0 {
 		chunk = service.MaxListLength // the broker does not filter by reason, so fetch full pages
@@ -118,7 +118,7 @@ func (w *Shell) fetch(g *inspect.BrokerGroup, group string, l listFilter) (api.D
 
 // readQueue reads up to limit dead letters from an offset, without those of topics that the user may not see. A user with a
 // secret reads from the broker port, where nothing is masked.
-func (w *Shell) readQueue(g *inspect.BrokerGroup, group string, offset int64, limit int) (page api.DeadLetterQueue, err error) {
+func (w *client) readQueue(g *inspect.BrokerGroup, group string, offset int64, limit int) (page api.DeadLetterQueue, err error) {
 	if w.View.Token() {
 		page, err = w.readFromConsole(g, group, offset, limit)
 		if apiclient.Status(err) == http.StatusNotFound {
@@ -147,7 +147,7 @@ func (w *Shell) readQueue(g *inspect.BrokerGroup, group string, offset int64, li
 
 // addBusinessIDs adds the IDs of the dead letters without keys, which only the console knows. The list is useful without them, so
 // a console that is off or unreachable is no error.
-func (w *Shell) addBusinessIDs(g *inspect.BrokerGroup, group string, letters []inspect.DeadLetter) {
+func (w *client) addBusinessIDs(g *inspect.BrokerGroup, group string, letters []inspect.DeadLetter) {
 	if !slices.ContainsFunc(letters, func(d inspect.DeadLetter) bool { return d.Keys == "" }) {
 		return
 	}
@@ -160,16 +160,16 @@ func (w *Shell) addBusinessIDs(g *inspect.BrokerGroup, group string, letters []i
 	}
 }
 
-func (w *Shell) readFromConsole(g *inspect.BrokerGroup, group string, offset int64, limit int) (page api.DeadLetterQueue, err error) {
+func (w *client) readFromConsole(g *inspect.BrokerGroup, group string, offset int64, limit int) (page api.DeadLetterQueue, err error) {
 	query := url.Values{"brokerGroup": {g.Name}, "offset": {strconv.FormatInt(max(offset, 0), 10)}, "limit": {strconv.Itoa(max(limit, 1))}}
 	err = w.View.Get(lettersPath(group)+"/queue", query, &page)
 	return page, err
 }
 
 // dropHidden removes the dead letters of the topics that a team user may not see.
-func (w *Shell) dropHidden(g *inspect.BrokerGroup, group string, page *api.DeadLetterQueue) error {
+func (w *client) dropHidden(g *inspect.BrokerGroup, group string, page *api.DeadLetterQueue) error {
 	if w.visible == nil {
-		topics, err := w.Topics()
+		topics, err := w.Topics("")
 		if err != nil {
 			return err
 		}

@@ -16,7 +16,7 @@ import (
 )
 
 // resend resends the dead letters at the given offsets and prints each outcome.
-func (w *Shell) resend(out io.Writer, group string, offsets []string, r admin.Resend) error {
+func (w *client) resend(out io.Writer, group string, offsets []string, r admin.Resend) error {
 	parsed := make([]int64, len(offsets))
 	for i, o := range offsets {
 		n, err := strconv.ParseInt(o, 10, 64)
@@ -25,7 +25,7 @@ func (w *Shell) resend(out io.Writer, group string, offsets []string, r admin.Re
 		}
 		parsed[i] = n
 	}
-	groups, err := w.Groups()
+	groups, err := w.SelectedGroups()
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (w *Shell) resend(out io.Writer, group string, offsets []string, r admin.Re
 }
 
 // resendLetter is like admin.ResendLetter, on either port.
-func (w *Shell) resendLetter(g *inspect.BrokerGroup, group string, offset int64, r admin.Resend) (inspect.Resent, error) {
+func (w *client) resendLetter(g *inspect.BrokerGroup, group string, offset int64, r admin.Resend) (inspect.Resent, error) {
 	if !w.View.Token() {
 		return admin.ResendLetter(g, group, offset, r)
 	}
@@ -79,7 +79,7 @@ func (w *Shell) resendLetter(g *inspect.BrokerGroup, group string, offset int64,
 	return inspect.Resent{Broker: l.Broker, Offset: l.Offset, Outcome: l.Outcome, At: l.At, Topic: l.Topic, CopyAt: l.CopyPosition}, err
 }
 
-func (w *Shell) showResent(out io.Writer, done []inspect.Resent) error {
+func (w *client) showResent(out io.Writer, done []inspect.Resent) error {
 	n := 0
 	for _, r := range done {
 		if r.Outcome == service.OutcomeResent {

@@ -85,3 +85,32 @@ func TestWrongSeparatorBetweenOptionsIsReported(t *testing.T) {
 		t.Errorf("a password that looks like options: got warnings %q", c.Warnings())
 	}
 }
+
+func TestClickHouseAddress(t *testing.T) {
+	c := Default()
+	c.Trail.Engine = "clickhouse://me:secret@ch:8443/trail?cluster=main&secure=true"
+	o, err := ClickHouseAddress(c.Trail.Engine)
+	if err != nil || o.Addr != "ch:8443" || o.User != "me" || o.Password != "secret" || o.Database != "trail" ||
+		o.Cluster != "main" || !o.Secure {
+		t.Fatalf("%+v %v", o, err)
+	}
+	o, err = ClickHouseAddress("clickhouse://me:a,b@ch1:8123,[::1]:8123/trail?cluster=main")
+	if err != nil || o.Addr != "ch1:8123,[::1]:8123" || o.Password != "a,b" || o.Database != "trail" ||
+		o.Cluster != "main" {
+		t.Fatalf("replicas: %+v %v", o, err)
+	}
+	o, err = ClickHouseAddress("clickhouse://me:a;b@a1:8123,a2:8123; b1:8123/trail?cluster=main")
+	if err != nil || o.Addr != "a1:8123,a2:8123;b1:8123" || o.Password != "a;b" {
+		t.Errorf("two shards: %+v, %v", o, err)
+	}
+	for _, wrong := range []string{
+		"mysql://me:secret@ch", "clickhouse://me:secret@", "clickhouse://me:secret@ch1:8123,/trail?cluster=main",
+		"clickhouse://me:secret@ch1:8123;ch2:8123/trail", "clickhouse://me:secret@ch1:8123;/trail?cluster=main",
+		"clickhouse://me:secret@ch1:x,ch2:1?cluster=main",
+		"clickhouse://me:secret@ch1:8123,ch2:8123/trail", // without a cluster, rows would be scattered across the servers
+	} {
+		if _, err := ClickHouseAddress(wrong); err == nil || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%s: got %v, want an error without the password", wrong, err)
+		}
+	}
+}

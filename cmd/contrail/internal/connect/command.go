@@ -20,7 +20,12 @@ import (
 
 // Command returns the "contrail context" command. args validates arguments against a command's Use line.
 func Command(args cobra.PositionalArgs) *cobra.Command {
-	c := &cobra.Command{Use: "context", Short: "Save the addresses and credentials of clusters under names"}
+	c := &cobra.Command{Use: "context", Short: "Save the addresses and credentials of clusters under names",
+		Long: "Save the addresses and credentials of clusters under names.\n\n" +
+			"A command takes each setting from the first source that has it: the flags, the context in --context, the " +
+			"environment, and finally the context in $CONTRAIL_CONTEXT or the current context. That last source is skipped if " +
+			"an earlier source gave an address. Contexts are kept in ~/.config/contrail/contexts.yaml on Linux, or in " +
+			"$CONTRAIL_CONTEXTS_FILE."}
 	c.AddCommand(addCommand(args), useCommand(), listCommand(args), showCommand(), &cobra.Command{
 		Use: "delete NAME", Short: "Delete a context", Args: args, Example: "  contrail context delete prod",
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -107,14 +107,14 @@ func TestAuditLogSurvivesLeaderChangeAndRestore(t *testing.T) {
 	want = append(want, "api rule.create Rule:big")
 	awaitChanges(t, follower, want...)
 
-	shell, place := &backups.Shell{Args: cobra.ArbitraryArgs}, filepath.Join(t.TempDir(), "backups")
-	runCommand(t, backups.Backup(shell), place, "--broker", brokerAddr(follower))
+	place := filepath.Join(t.TempDir(), "backups")
+	runCommand(t, backups.BackupCommand(), place, "--broker", brokerAddr(follower))
 	for _, stop := range stops {
 		stop()
 	}
 	restored := clusterConfigs(t)[0]
 	restored.Replication.Nodes, restored.Trail.Engine = restored.Replication.Nodes[:1], config.TrailOff
-	runCommand(t, backups.Restore(shell, func() (config.Config, error) { return restored, nil }), place)
+	runCommand(t, backups.Restore(func() (config.Config, error) { return restored, nil }), place)
 	runNode(t, restored)
 	postUntilOK(t, &restored, "/alerting", `{"deleteRules":["big"]}`)
 	awaitChanges(t, &restored, append(want, "api rule.delete Rule:big")...)

@@ -1,0 +1,84 @@
+package clusters
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
+)
+
+const (
+	groupStartWait = 15 * time.Second
+	groupStartPoll = 200 * time.Millisecond
+)
+
+// addGroup adds a broker group and describes the outcome. It waits for the group's leader, so that the next command of a
+// script can use the group.
+func (a *clusterClient) addGroup(c inspect.ClusterChange) (string, error) {
+	done := "added broker group " + c.Group
+	if _, err := a.Groups([]string{c.Group}); err == nil {
+		done = "broker group " + c.Group + " already exists"
+		if len(c.Addrs) > 0 {
+			done += ", and now has the given addresses"
+		}
+	}
+	if err := a.Change(c); err != nil {
+		return "", err
+	}
+	for end := time.Now().Add(groupStartWait); time.Now().Before(end); time.Sleep(groupStartPoll) {
+		cluster, err := a.Cluster()
+		if err != nil { // the user may be allowed only to change the cluster
+			return done, nil
+		}
+		if g, err := admin.Select(cluster.Groups, []string{c.Group}); err == nil && g[0].Leader != 0 {
+			return done, nil
+		}
+	}
+	return done + ", but it has no leader yet", nil
+}
+
+func (a *clusterClient) retireGroupCommand() *cobra.Command {
+	var undo, force bool
+	c := a.groupCommand("retire-group NAME", "broker-d", "Route new messages away from a broker group, so that it can be removed",
+		func(name string) error {
+			if undo {
+				a.change.Change = inspect.UnretireGroup
+				return a.report("broker group "+name+" gets new messages again",
+					a.Change(inspect.ClusterChange{Kind: inspect.UnretireGroup, Group: name}))
+			}
+			return a.report("retired broker group "+name+"; once it is consumed, run contrail cluster remove-group "+name,
+				a.Change(inspect.ClusterChange{Kind: inspect.RetireGroup, Group: name, Force: force}))
+		})
+	c.Flags().BoolVar(&undo, "undo", false, "route new messages to the group again")
+	c.Flags().BoolVar(&force, "force", false, "retire the group even if a topic is in no other group, or a group does not respond")
+	return c
+}
+
+func (a *clusterClient) removeGroupCommand() *cobra.Command {
+	var yes, force bool
+	c := a.groupCommand("remove-group NAME", "broker-d --yes", "Remove a retired broker group whose messages have been consumed",
+		func(name string) error {
+			done := "removed broker group " + name
+			if a.change.DryRun = !yes; a.change.DryRun {
+				done = "nothing was changed: add --yes to remove broker group " + name + ", after which its messages cannot be read"
+			}
+			return a.report(done, a.Change(inspect.ClusterChange{Kind: inspect.RemoveGroup, Group: name, Force: force, DryRun: !yes}))
+		})
+	c.Flags().BoolVar(&yes, "yes", false, "remove the group instead of only checking it")
+	c.Flags().BoolVar(&force, "force", false, "remove the group even if that loses messages that were not consumed")
+	return c
+}
+
+// groupCommand returns a subcommand whose argument is a broker group.
+func (a *clusterClient) groupCommand(use, example, short string, run func(name string) error) *cobra.Command {
+	return &cobra.Command{
+		Use: use, Short: short, Args: cli.ArgsFromUse, Example: cli.Example("cluster", use, example),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			a.out, a.change = cmd.OutOrStdout(), startedChange{Change: cmd.Name(), BrokerGroup: args[0]}
+			return run(args[0])
+		},
+	}
+}

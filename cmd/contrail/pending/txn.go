@@ -1,0 +1,102 @@
+package pending
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/contrailmq/contrail/broker/base/format"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service/manage"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// TxnCommand returns the "contrail txn" command.
+func TxnCommand() *cobra.Command {
+	w, group := &brokerClient{}, ""
+	c := &cobra.Command{Use: "txn", Short: "List and resolve open transactions"}
+	w.Flags(c)
+	list := &cobra.Command{
+		Use: "list", Short: "List open transactions, oldest first", Args: cli.ArgsFromUse,
+		Example: "  contrail txn list --producer-group checkout",
+		RunE:    func(cmd *cobra.Command, _ []string) error { return w.listTransactions(cmd.OutOrStdout(), group) },
+	}
+	list.Flags().StringVar(&group, "producer-group", "", "only transactions of this producer group")
+	c.AddCommand(list)
+	for decision, short := range map[string]string{"commit": "Commit an open transaction whose producer is gone, which delivers its message",
+		"rollback": "Roll back an open transaction whose producer is gone, which drops its message"} {
+		var offset, position int64
+		d := &cobra.Command{
+			Use: decision, Short: short, Args: cli.ArgsFromUse, Example: cli.Example("txn", decision, "--offset 17 --position 40960"),
+			RunE: func(cmd *cobra.Command, _ []string) error {
+				return w.decide(cmd.OutOrStdout(), decision, offset, position)
+			},
+		}
+		d.Flags().Int64Var(&offset, "offset", -1, "offset of the half message, as shown by txn list (required)")
+		d.Flags().Int64Var(&position, "position", -1, "position of the half message, as shown by txn list (required)")
+		c.AddCommand(connect.Ignores(d, "limit"))
+	}
+	connect.AcceptsToken(c.Commands()...)
+	return c
+}
+
+func (w *brokerClient) listTransactions(out io.Writer, group string) error {
+	all := inspect.TransactionList{Halves: []inspect.Transaction{}}
+	fromConsole := func() error {
+		q := w.limitQuery()
+		q.Set("producerGroup", group)
+		err := w.View.Get("/api/v1/transactions", q, &all)
+		if w.Limit == 0 {
+			all.Halves = []inspect.Transaction{}
+		}
+		return err
+	}
+	if err := cli.Gather(&w.BrokerClient, wire.Transactions, all.Add, fromConsole, rpc.Field{Name: "producerGroup", Value: group}); err != nil {
+		return err
+	}
+	head := fmt.Sprintf("%s open; in total %d started, %d committed, %d rolled back, %d discarded, %s",
+		format.Plural(all.Open, "transaction"), all.Begun, all.Committed, all.RolledBack, all.GivenUp,
+		format.Plural(all.Checks, "check"))
+	if w.View.Team() {
+		head = teamTotal(format.Plural(all.Open, "transaction")+" open", all.Incomplete)
+	}
+	return w.Show(out, all, head, func(t io.Writer) {
+		terminal.WriteRow(t, "SINCE", "BROKER", "OFFSET", "POSITION", "TOPIC", "PRODUCER GROUP", "CHECKS", "UNIQ_KEY")
+		for _, h := range all.Halves {
+			terminal.WriteRow(t, terminal.FormatMillis(h.Stored), h.Broker, strconv.FormatInt(h.Offset, 10), strconv.FormatInt(h.Position, 10),
+				h.Topic, h.Group, strconv.Itoa(int(h.Checks)), h.UniqKey)
+		}
+	})
+}
+
+func (w *brokerClient) decide(out io.Writer, decision string, offset, position int64) error {
+	if offset < 0 || position < 0 {
+		return fmt.Errorf("invalid --offset %d, --position %d: pass both, as shown by txn list", offset, position)
+	}
+	groups, err := w.SelectedGroups()
+	if err != nil {
+		return err
+	}
+	if len(groups) != 1 {
+		return fmt.Errorf("--groups must name the half message's broker group, one of %v", manage.GroupNames(groups))
+	}
+	if w.View.Active() {
+		err = w.View.Post("/api/v1/transactions/decide",
+			api.DecideTransaction{Broker: groups[0].Name, Decision: decision, Offset: offset, Position: position}, new(api.Changed))
+	} else {
+		err = admin.Decide(&groups[0], decision, offset, position)
+	}
+	if err != nil {
+		return err
+	}
+	return w.Show(out, map[string]any{"brokerGroup": groups[0].Name, "offset": offset, "decision": decision},
+		fmt.Sprintf("half message %d: %s", offset, decision), func(io.Writer) {})
+}
