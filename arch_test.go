@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -16,7 +17,7 @@ import (
 const module = "github.com/contrailmq/contrail/"
 
 // layers lists the directories below broker/, lowest first. A package may import its own layer and those below it.
-var layers = []string{"base", "storage", "state", "replica", "observe", "service", "protocol", "operations", "simulation"}
+var layers = []string{"base", "storage", "state", "replica", "observe", "service", "protocol", "operations", "cluster", "simulation"}
 
 // allowed lists the import prefixes that each top-level directory may use.
 var allowed = map[string][]string{
@@ -35,6 +36,11 @@ var allowed = map[string][]string{
 	"test": {"test/", "broker/", "tracing/engine/enginetest", "tracing/trail", "diagnostics/findings",
 		"diagnostics/ledger", "diagnostics/catalog", "alerts/engine"},
 }
+
+// adapters lists the packages that attach their directory to a running node, lowest first. Each may import the broker, its own
+// directory, and the directories of the adapters before it. Only cmd and later adapters import one, so that everything else works
+// without a node.
+var adapters = []string{"tracing/wiring", "diagnostics/live", "alerts/source", "ui/backend"}
 
 // alsoAllowed lists further imports of single packages.
 var alsoAllowed = map[string][]string{
@@ -60,7 +66,7 @@ var forbidden = map[string][]string{
 }
 
 // uiPackages lists the directories of ui, which only answers requests. Background jobs belong elsewhere.
-var uiPackages = []string{"api", "bodies", "definition", "masking", "server", "web", "xlsx"}
+var uiPackages = []string{"api", "backend", "bodies", "definition", "masking", "server", "web", "xlsx"}
 
 func TestUIPackages(t *testing.T) {
 	entries, err := os.ReadDir("ui")
@@ -114,13 +120,22 @@ func checkImports(t *testing.T, path string) {
 		if !test && slices.Contains(forbidden[own], to) {
 			t.Errorf("%s must not import %s", path, to)
 		}
-		if !permitted(part, to, test) && !slices.Contains(alsoAllowed[own], to) {
+		if slices.Contains(adapters, to) && part != "cmd" && !slices.Contains(adapters, own) {
+			t.Errorf("%s imports %s, which only cmd and other adapters may", path, to)
+		}
+		if !permitted(part, to, test) && !slices.Contains(alsoAllowed[own], to) && !adapterMayImport(own, to) {
 			t.Errorf("%s imports %s: %s may import %v", path, to, part, allowed[part])
 		}
 		if part == "broker" && layer(to) > layer(own) {
 			t.Errorf("%s imports %s from a higher layer; the order is %v", path, to, layers)
 		}
 	}
+}
+
+func adapterMayImport(own, to string) bool {
+	rank := slices.Index(adapters, own)
+	inDirectoryOf := func(adapter string) bool { return strings.HasPrefix(to, path.Dir(adapter)+"/") }
+	return rank >= 0 && (strings.HasPrefix(to, "broker/") || slices.ContainsFunc(adapters[:rank+1], inDirectoryOf))
 }
 
 // layer returns the index of a broker package's layer. A package outside all layers ranks highest, so no layer may

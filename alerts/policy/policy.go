@@ -12,7 +12,7 @@ import (
 // Kinds of the registry objects that this package defines.
 const (
 	KindRule     = "alert rule"
-	KindReceiver = "receiver"
+	KindReceiver = registry.KindReceiver
 	KindSilence  = "silence"
 )
 

@@ -256,7 +256,7 @@ func (k *keeper) run(ctx context.Context) error {
 			k.t.o.Log.Warn("cannot update the state of the trail replica", "err", err)
 		}
 		select {
-		case <-time.After(cmp.Or(wait, ReportInterval)):
+		case <-time.After(cmp.Or(wait, inspect.ReportInterval)):
 		case <-ctx.Done():
 		}
 	}
@@ -307,7 +307,7 @@ func (k *keeper) survey(ctx context.Context, now time.Time, refilling bool) (err
 
 		delete(k.unreachable, id)
 		k.stamp.Shipped[id] = max(k.stamp.Shipped[id], p.ToMicros)
-		caughtUp := now.Sub(report.at) < ReportMaxAge && p.LagMicros <= lagCurrent.Microseconds()
+		caughtUp := now.Sub(report.at) < inspect.ReportMaxAge && p.LagMicros <= lagCurrent.Microseconds()
 		if spare && caughtUp { // it can now be shut down without leaving a gap
 			delete(k.stamp.Shipped, id)
 		}

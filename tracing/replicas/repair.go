@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/engine"
 	"github.com/contrailmq/contrail/tracing/inventory"
@@ -127,7 +128,7 @@ func (k *keeper) awaitAdmission(ctx context.Context) (wait time.Duration, err er
 	}
 	k.t.setNoEngineReason(fmt.Errorf("the embedded engine is not ready: %w", err))
 	if k.failedLoads > 0 {
-		return ReportInterval, err
+		return inspect.ReportInterval, err
 	}
 	return refillRetryInterval, err
 }

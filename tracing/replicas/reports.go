@@ -11,12 +11,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Nodes exchange reports every ReportInterval. One that is older than ReportMaxAge is out of date.
-const (
-	ReportInterval = time.Second
-	ReportMaxAge   = 3 * ReportInterval
-)
-
 const (
 	silence  = 5 * time.Second  // a node that has not reported for this long counts as unreachable
 	behindBy = 10 * time.Second // a replica that lags the other by this much counts as slow
@@ -73,7 +67,7 @@ func (t *Set) replicaState(r *replica, now time.Time) (s inspect.TrailReplica) {
 		s = inspect.TrailReplica{Up: true, Current: true, ToMicros: report.at.UnixMicro()}
 	}
 	s.Up = s.Up && now.Sub(report.at) < silence
-	s.Current = s.Current && now.Sub(report.at) < ReportMaxAge
+	s.Current = s.Current && now.Sub(report.at) < inspect.ReportMaxAge
 	return s
 }
 
@@ -94,7 +88,7 @@ func (t *Set) sharedState(last inspect.TrailReplica, now time.Time) inspect.Trai
 			continue
 		}
 		s.ToMicros = min(s.ToMicros, p.ToMicros)
-		s.Current = s.Current && p.ToMicros > 0 && now.Sub(report.at) < ReportMaxAge && p.LagMicros <= lagCurrent.Microseconds()
+		s.Current = s.Current && p.ToMicros > 0 && now.Sub(report.at) < inspect.ReportMaxAge && p.LagMicros <= lagCurrent.Microseconds()
 		logs = append(logs, p.Logs...)
 	}
 	if slices.ContainsFunc(t.o.Cluster.BrokerGroups(), func(name string) bool { return !slices.Contains(logs, name) }) {
@@ -214,7 +208,7 @@ func (t *Set) watchReplicas() {
 	}
 	publish(time.Now())
 	t.workers.Go(func() {
-		for tick := time.Tick(ReportInterval); ; {
+		for tick := time.Tick(inspect.ReportInterval); ; {
 			select {
 			case now := <-tick:
 				publish(now)

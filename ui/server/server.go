@@ -80,7 +80,7 @@ func newServer(o call.Options) (*Server, error) {
 		}
 	}
 	if o.Backlog == nil {
-		o.Backlog = func() int64 { return call.LagOf(o.Broker.InspectGroups()) }
+		o.Backlog = func() int64 { return inspect.LagOf(o.Broker.InspectGroups()) }
 	}
 	s.Sampler = call.NewLive(o.Broker, o.Flow, o.Backlog, o.ReadTrail(trail.Everything))
 	if o.Static != nil {

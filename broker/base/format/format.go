@@ -3,7 +3,9 @@ package format
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
+	"time"
 )
 
 // Plural returns n followed by noun, which is made plural unless n is 1. It handles only the regular
@@ -31,4 +33,25 @@ func Bytes(n int64) string {
 		return fmt.Sprintf("%d B", n)
 	}
 	return fmt.Sprintf("%.1f %s", value, unit)
+}
+
+// ExactDuration formats a duration as a setting, without rounding it.
+func ExactDuration(v time.Duration) string {
+	if v != 0 && v%time.Hour == 0 {
+		return strconv.Itoa(int(v/time.Hour)) + "h"
+	}
+	return v.String()
+}
+
+// ExactBytes formats a size as a setting, without rounding it.
+func ExactBytes(s int64) string {
+	for _, u := range []struct {
+		name  string
+		bytes int64
+	}{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}} {
+		if s != 0 && s%u.bytes == 0 {
+			return strconv.FormatInt(s/u.bytes, 10) + u.name
+		}
+	}
+	return strconv.FormatInt(s, 10)
 }

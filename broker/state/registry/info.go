@@ -48,3 +48,6 @@ func (s *State) Owners() (teams []string) {
 	slices.Sort(teams)
 	return slices.Compact(teams)
 }
+
+// KindReceiver is the kind of the receivers of alerts. Package policy defines them, and their secrets are sealed.
+const KindReceiver = "receiver"

@@ -14,13 +14,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/storage/objects"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/engine"
@@ -283,7 +283,7 @@ func (r *restorer) group(cmd *cobra.Command, g *backup.GroupPlan) error {
 	end, err := backup.Restore(cmd.Context(), r.store, r.plan, g, backup.Target{
 		Options: shard.Options{FS: vfs.OS{}, Dir: filepath.Join(r.conf.Dir, g.Name, "log"), ID: id, Mirror: r.standby,
 			SegmentBytes: int64(r.conf.Log.SegmentBytes)},
-		Members: r.members(), Rate: r.rate, DropTopics: []string{cluster.TopologyTopic}, ExtraIdentity: extraIdentity, Progress: r.meter.Add,
+		Members: r.members(), Rate: r.rate, DropTopics: []string{meta.TopologyTopic}, ExtraIdentity: extraIdentity, Progress: r.meter.Add,
 	})
 	if err != nil {
 		return err

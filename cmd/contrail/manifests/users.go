@@ -12,8 +12,8 @@ import (
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/backend"
 )
 
 const usersKey = "users"
@@ -96,7 +96,7 @@ func decodeUsers(list *yaml.Node) ([]api.AccessUser, error) {
 		if err := decodeUser(entry, &users[i]); err != nil {
 			return nil, err
 		}
-		if err := cluster.CheckUser(&users[i]); err != nil {
+		if err := backend.CheckUser(&users[i]); err != nil {
 			return nil, fmt.Errorf("line %d: %w", entry.Line, err)
 		}
 	}

@@ -67,16 +67,6 @@ func (l *live) sample(nowMillis int64) {
 	l.Broadcast(&api.Tick{Point: p, Trail: l.trail.Status(), Stopped: n.Stopped})
 }
 
-// LagOf returns the total backlog of all non-system groups.
-func LagOf(groups []inspect.Group) (lag int64) {
-	for i := range groups {
-		if !groups[i].System {
-			lag += groups[i].LagMessages
-		}
-	}
-	return lag
-}
-
 func (l *live) watched() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

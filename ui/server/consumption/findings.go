@@ -172,7 +172,7 @@ func snapshotOf(groups []inspect.Group, single bool) *api.Snapshot {
 	if single {
 		return &api.Snapshot{Lag: groups[0].LagMessages, Groups: groups}
 	}
-	return &api.Snapshot{Lag: call.LagOf(groups), Groups: Worst(groups)}
+	return &api.Snapshot{Lag: inspect.LagOf(groups), Groups: Worst(groups)}
 }
 
 // Worst returns the MaxWorst non-system groups with the largest backlogs, plus up to MaxWorst others whose messages

@@ -106,7 +106,7 @@ func Overview(c *call.Call, _ *call.None) (*api.Overview, error) {
 			o.Behind++
 		}
 	}
-	o.Lag, o.Worst = call.LagOf(groups), consumption.Worst(groups)
+	o.Lag, o.Worst = inspect.LagOf(groups), consumption.Worst(groups)
 	o.Odd = consumption.OutlierConsumers(c, o.Worst)
 	o.Firing, o.Episodes, o.Alarms = alerting.FiringAlerts(c)
 	ctx, err := c.Acquire(call.RequestTimeout)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/hostport"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/storage/objects"
@@ -253,6 +254,12 @@ func (c *Config) checkKeep() error {
 		return fmt.Errorf("invalid trail.keepFor %v: must be at least %v", v, time.Minute)
 	}
 	return c.checkStore()
+}
+
+// RetentionLimits returns the configured limits of the log.
+func (c *Config) RetentionLimits() inspect.RetentionLimits {
+	return inspect.RetentionLimits{KeepFor: time.Duration(c.Log.KeepFor).Milliseconds(), KeepBytes: int64(c.Log.KeepBytes),
+		KeepLetters: time.Duration(c.Log.KeepLetters).Milliseconds()}
 }
 
 // CheckRetention rejects limits for the log that would delete messages almost immediately.

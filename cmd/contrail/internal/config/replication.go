@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/base/hostport"
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 )
 
 // Replication lists the nodes of a cluster. It is the same on every node, except for ID and TLS.
@@ -193,4 +194,14 @@ func (c *Config) ApplyNodeEntry() {
 			c.NameServer.Addresses = append(c.NameServer.Addresses, other.NameServer)
 		}
 	}
+}
+
+// Layout returns the cluster's nodes as the broker needs them.
+func (c *Config) Layout() groups.Layout {
+	r := &c.Replication
+	l := groups.Layout{Self: r.ID, Name: c.Node}
+	for _, n := range r.Nodes {
+		l.Nodes = append(l.Nodes, groups.Node{ID: n.ID, Name: r.NodeName(n.ID), Listen: n.Listen, GRPC: n.GRPC, Brokers: n.Brokers})
+	}
+	return l
 }

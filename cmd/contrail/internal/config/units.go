@@ -1,11 +1,11 @@
 package config
 
 import (
-	"strconv"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/base/parse"
 )
 
@@ -19,13 +19,7 @@ func (d *Duration) UnmarshalYAML(n *yaml.Node) error {
 	return err
 }
 
-func (d Duration) String() string {
-	v := time.Duration(d)
-	if v != 0 && v%time.Hour == 0 {
-		return strconv.Itoa(int(v/time.Hour)) + "h"
-	}
-	return v.String()
-}
+func (d Duration) String() string { return format.ExactDuration(time.Duration(d)) }
 
 // A Size is a number of bytes, written as 134217728, 128MiB or 128m. MB is 1,000,000 bytes and MiB is 1,048,576. As in
 // Java, a single letter means the binary unit.
@@ -38,14 +32,4 @@ func (s *Size) UnmarshalYAML(n *yaml.Node) error {
 	return err
 }
 
-func (s Size) String() string {
-	for _, u := range []struct {
-		name  string
-		bytes Size
-	}{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}} {
-		if s != 0 && s%u.bytes == 0 {
-			return strconv.FormatInt(int64(s/u.bytes), 10) + u.name
-		}
-	}
-	return strconv.FormatInt(int64(s), 10)
-}
+func (s Size) String() string { return format.ExactBytes(int64(s)) }

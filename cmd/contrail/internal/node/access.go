@@ -1,18 +1,21 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/ui/backend"
 	"github.com/contrailmq/contrail/ui/server"
 )
 
@@ -35,10 +38,10 @@ func (n *node) startAccess() error {
 	if err != nil {
 		return err
 	}
-	n.guard, n.users = g, &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Meta: n.meta}
+	n.guard, n.users = g, n.newUsers(g)
 	g.Refresh = n.accessReloader()
 	if g.Enforces() {
-		g.OnChange = n.releasePolls
+		g.OnChange = n.groups.ReleasePolls
 	}
 	return nil
 }
@@ -64,20 +67,12 @@ func (n *node) accessReloader() func() {
 	}
 }
 
-// releasePolls ends all long polls, so that a client that lost its permission does not receive
-// another message.
-func (n *node) releasePolls() {
-	for _, b := range n.brokers.all() {
-		b.svc.ReleasePolls()
-	}
-}
-
 // consoleAuthenticator returns the console's authenticator, or nil if no sign-in is required.
 func (n *node) consoleAuthenticator() server.People {
 	if !n.guard.Enforces() {
 		return nil
 	}
-	return n.users
+	return n.consoleUsers()
 }
 
 // remotingUsers returns the handler of user management requests, or nil if access control is off.
@@ -94,12 +89,12 @@ func (n *node) loadUsers(ctx context.Context) error {
 	if n.users == nil {
 		return nil
 	}
-	if n.members != nil {
+	if n.groups.Net != nil {
 		n.users.AwaitReadable(ctx)
 	}
 	n.users.Open.Store(true)
 	n.users.Reload()
-	if n.members != nil { // no leader yet; followUsers creates the super user
+	if n.groups.Net != nil { // no leader yet; followUsers creates the super user
 		return nil
 	}
 	return n.users.EnsureSuperUser(ctx)
@@ -118,5 +113,24 @@ func (n *node) followUsers(ctx context.Context) {
 			n.log.Error("cannot create the super user yet; will retry", "err", err)
 		}
 	})
-	n.onStop(func(context.Context) error { stop(); return nil })
+	n.stops.AddFunc(stop)
+}
+
+// consoleAccess returns the console's view of the users, or nil if access control is off.
+func (n *node) consoleAccess() server.Access {
+	if !n.guard.On() {
+		return nil
+	}
+	return n.consoleUsers()
+}
+
+func (n *node) newUsers(g *access.Guard) *meta.Users {
+	c := &n.conf.Access
+	admin := meta.Admin{Name: c.Admin, SecretFile: cmp.Or(c.SecretFile, filepath.Join(n.conf.Dir, meta.AdminSecret)),
+		Generate: c.SecretFile == "", ReadSecret: config.ReadSecret}
+	return &meta.Users{Guard: g, Admin: admin, Log: n.log, Meta: n.meta}
+}
+
+func (n *node) consoleUsers() *backend.Users {
+	return &backend.Users{Users: n.users, Cluster: n.conf.Cluster, Mode: n.conf.Access.Mode}
 }

@@ -5,20 +5,20 @@ import (
 	"log/slog"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 // openUsers returns the users of a node that stores its log on fs and encrypts secrets with key.
-func openUsers(t *testing.T, fs *vfs.Mem, key string) *cluster.Users {
+func openUsers(t *testing.T, fs *vfs.Mem, key string) *meta.Users {
 	t.Helper()
 	svc, err := service.Open(context.Background(), service.Options{
 		Cluster: "c", Broker: "b", NodeID: "n", StoreHost: netip.MustParseAddrPort("10.0.0.1:10911"), FS: fs,
@@ -37,10 +37,10 @@ func openUsers(t *testing.T, fs *vfs.Mem, key string) *cluster.Users {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &node{log: slog.New(slog.DiscardHandler), guard: g,
-		conf: config.Config{Dir: t.TempDir(), Access: config.Access{Admin: "admin"}}}
-	n.brokers.add(&broker{name: "b", svc: svc, journal: l})
-	n.users = &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Meta: n.meta}
+	n := newNode(config.Config{Dir: t.TempDir(), Access: config.Access{Admin: "admin"}}, slog.New(slog.DiscardHandler))
+	n.guard = g
+	n.groups.Add(&groups.Replica{Name: "b", Svc: svc, Journal: l})
+	n.users = n.newUsers(g)
 	if err := n.loadUsers(context.Background()); err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func TestLostKeyResetsAdminSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	u = openUsers(t, fs, "another key")
-	secret, err := os.ReadFile(filepath.Join(u.Conf.Dir, cluster.AdminSecret))
+	secret, err := os.ReadFile(u.Admin.SecretFile)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,13 +18,14 @@ import (
 	"github.com/contrailmq/contrail/alerts/notify"
 	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/broker/cluster/peer"
+	"github.com/contrailmq/contrail/broker/cluster/view"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -43,7 +44,7 @@ const (
 // alertSource supplies the alert engine with this node's data and the reports of the other nodes.
 type alertSource struct {
 	n               *node
-	broker          consoleBroker
+	broker          *view.Broker
 	runner          atomic.Pointer[engine.Runner]
 	leaderlessSince time.Time // when the meta group lost its leader; the alert loop owns this field and the next
 	lastSent        time.Time // when this node last sent its report to the alert coordinator
@@ -68,7 +69,7 @@ func (n *node) startAlerts() error {
 	for i, r := range receivers {
 		receivers[i] = n.awaitingCause(r)
 	}
-	a := &alertSource{n: n, broker: n.consoleBroker(), reports: map[string]engine.Node{}, configured: receivers}
+	a := &alertSource{n: n, broker: n.view, reports: map[string]engine.Node{}, configured: receivers}
 	dir := filepath.Join(n.conf.Dir, "alerts")
 	if err := (vfs.OS{}).MkdirAll(dir); err != nil {
 		return fmt.Errorf("alerts: %w", err)
@@ -84,7 +85,7 @@ func (n *node) startAlerts() error {
 	})
 	a.runner.Store(r)
 	n.alerts.Store(a)
-	n.onStop(func(context.Context) error { return r.Close() })
+	n.stops.AddCloser(r.Close)
 	if len(receivers)+len(a.policy().Routes) == 0 {
 		n.log.Warn("there is no receiver, so alerts appear only in the console")
 	}
@@ -136,11 +137,11 @@ func (n *node) deadLetterCounts() map[string]findings.DeadLetterCount {
 // still reported.
 func (a *alertSource) Coordinator() (coordinator string, own bool) {
 	n := a.n
-	if n.members == nil || n.metaBroker().svc.Leads() {
+	if n.groups.Net == nil || n.groups.Meta().Svc.Leads() {
 		a.leaderlessSince = time.Time{}
 		return n.conf.Node, true
 	}
-	if lead := n.leader(n.metaBroker()); lead != 0 && lead != n.conf.Replication.ID {
+	if lead := n.groups.Leader(n.groups.Meta()); lead != 0 && lead != n.conf.Replication.ID {
 		a.leaderlessSince = time.Time{}
 		return n.conf.Replication.NodeName(lead), false
 	}
@@ -154,7 +155,7 @@ func (a *alertSource) Coordinator() (coordinator string, own bool) {
 		if id == n.conf.Replication.ID {
 			return n.conf.Node, true
 		}
-		if n.members.connected(id) {
+		if n.groups.Net.Connected(id) {
 			return n.conf.Replication.NodeName(id), false
 		}
 	}
@@ -164,7 +165,7 @@ func (a *alertSource) Coordinator() (coordinator string, own bool) {
 // Snapshot implements engine.Source.
 func (a *alertSource) Snapshot(_ context.Context, uses func(string) bool) (*engine.Snapshot, error) {
 	n := a.n
-	s := &engine.Snapshot{At: time.Now(), Leaderless: n.members != nil && !n.metaBroker().svc.Leads(),
+	s := &engine.Snapshot{At: time.Now(), Leaderless: n.groups.Net != nil && !n.groups.Meta().Svc.Leads(),
 		Coordinator: n.conf.Node, Brokers: a.broker.InspectNode().Groups}
 	own := a.ownReport()
 	s.Nodes = append(a.peerReports(s.Brokers), own)
@@ -193,7 +194,7 @@ func (a *alertSource) Snapshot(_ context.Context, uses func(string) bool) (*engi
 	if err != nil {
 		return nil, fmt.Errorf("scheduled messages: %w", err)
 	}
-	s.Remote = len(n.omittedGroups()) > 0
+	s.Remote = len(n.groups.Omitted()) > 0
 	return s, nil
 }
 
@@ -202,7 +203,7 @@ func (a *alertSource) nodeName(member uint64) string {
 	switch {
 	case member == 0:
 		return ""
-	case a.n.members == nil:
+	case a.n.groups.Net == nil:
 		return a.n.conf.Node
 	}
 	return a.n.conf.Replication.NodeName(member)
@@ -211,7 +212,7 @@ func (a *alertSource) nodeName(member uint64) string {
 // peerReports returns the last report of each other node. A node that is unreachable and holds no replica is left out: it is
 // a spare or has been replaced.
 func (a *alertSource) peerReports(groups []inspect.BrokerGroup) (all []engine.Node) {
-	if a.n.members == nil {
+	if a.n.groups.Net == nil {
 		return nil
 	}
 	a.mu.Lock()
@@ -222,7 +223,7 @@ func (a *alertSource) peerReports(groups []inspect.BrokerGroup) (all []engine.No
 		}
 		name := a.n.conf.Replication.NodeName(p.ID)
 		one := a.reports[name]
-		one.Name, one.ID, one.Away = name, p.ID, !a.n.members.connected(p.ID)
+		one.Name, one.ID, one.Away = name, p.ID, !a.n.groups.Net.Connected(p.ID)
 		needed := slices.ContainsFunc(groups, func(g inspect.BrokerGroup) bool { return g.HasReplicaOn(p.ID) })
 		if needed || !one.Away {
 			all = append(all, one)
@@ -244,7 +245,7 @@ func (a *alertSource) ownReport() engine.Node {
 	for _, l := range front.Limits() {
 		f.Limits = append(f.Limits, engine.Limit{Name: l.Name, Used: l.Used, Max: l.Max})
 	}
-	groups := a.broker.activeGroupLags()
+	groups := a.broker.ActiveGroupLags()
 	f.Active = activeGroups(groups, f.At)
 	var unused map[string]findings.UnusedGroup
 	if report := n.diagnosis.report.Load(); report != nil {
@@ -347,7 +348,7 @@ func (a *alertSource) request(coordinator string, t *alertSyncRequest) ([]byte, 
 	if i < 0 {
 		return nil, errors.New("the cluster has no alert coordinator at the moment")
 	}
-	body, err := alertsCall.Once(a.n.memberAddr(a.n.metaBroker().name, a.n.conf.Replication.Nodes[i].ID), alertSyncTimeout, t)
+	body, err := alertsCall.Once(a.n.groups.Addr(a.n.groups.Meta().Name, a.n.conf.Replication.Nodes[i].ID), alertSyncTimeout, t)
 	if peer.Rejected(err) {
 		return nil, engine.ParseError(peer.Forwarded(err).Text)
 	}
@@ -425,5 +426,5 @@ func (a *alertSource) RecordEvent(x *engine.Alarm) {
 			h.Detail["where"] = strings.TrimSpace(h.Detail["where"] + " " + v)
 		}
 	}
-	a.n.metaBroker().record(h)
+	a.n.groups.Meta().Record(h)
 }

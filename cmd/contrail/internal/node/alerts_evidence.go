@@ -8,6 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -62,12 +63,12 @@ func (a *alertSource) countQueues(f *engine.Frozen) {
 
 // deadLetterExamples returns a group's newest dead letters, or its oldest if oldest is true.
 func (a *alertSource) deadLetterExamples(group string, oldest bool) (all []engine.Example) {
-	for _, b := range a.broker.brokers() {
-		args := readArgs{Group: group, Limit: engine.MaxExamples}
-		list, err := readDeadLetters.from(context.Background(), a.n, b, args)
+	for _, b := range a.n.groups.All() {
+		args := groups.Args{Group: group, Limit: engine.MaxExamples}
+		list, err := groups.ReadDeadLetters.From(context.Background(), &a.n.groups, b, args)
 		if err == nil && !oldest {
 			args.From = max(list.First, list.End-engine.MaxExamples)
-			list, err = readDeadLetters.from(context.Background(), a.n, b, args)
+			list, err = groups.ReadDeadLetters.From(context.Background(), &a.n.groups, b, args)
 		}
 		if err != nil {
 			continue

@@ -30,7 +30,7 @@ func TestNodeWithoutConsoleSendsFindings(t *testing.T) {
 			t.Fatal("the node does not analyze its ledger")
 		}
 	}
-	svc := n.metaBroker().svc
+	svc := n.groups.Meta().Svc
 	admintest.SendWith(t, svc, "orders", "KEYS", "k1")
 	g, err := svc.Admin.EnsureGroup(t.Context(), "billing")
 	if err != nil {

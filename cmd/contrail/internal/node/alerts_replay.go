@@ -23,7 +23,7 @@ func (n *node) ruleReplayer() func(*policy.Compiled) (*engine.Replay, error) {
 func (a *alertSource) replay(rule *policy.Compiled) (*engine.Replay, error) {
 	r := a.runner.Load()
 	coordinator := r.View().Speaker
-	if a.n.members == nil || coordinator == a.n.conf.Node {
+	if a.n.groups.Net == nil || coordinator == a.n.conf.Node {
 		return r.Replay(rule, time.Now()), nil
 	}
 	body, err := a.request(coordinator, &alertSyncRequest{Replay: &rule.Rule})

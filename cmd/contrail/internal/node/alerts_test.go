@@ -145,14 +145,14 @@ func TestGroupOfflineAlert(t *testing.T) {
 		}
 	}
 	n, stop := startNode(t, change)
-	svc := n.metaBroker().svc
+	svc := n.groups.Meta().Svc
 	admintest.SendWith(t, svc, "orders", "KEYS", "k1")
 	if _, err := svc.Admin.EnsureGroup(t.Context(), "billing"); err != nil {
 		t.Fatal(err)
 	}
 	commit := func(offset int64) {
 		done := make(chan struct{})
-		n.metaBroker().svc.Offsets.Commit(entry.Offset{Group: "billing", Topic: "orders", Offset: offset},
+		n.groups.Meta().Svc.Offsets.Commit(entry.Offset{Group: "billing", Topic: "orders", Offset: offset},
 			func(*service.Error) { close(done) })
 		<-done
 	}

@@ -1,13 +1,13 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/group"
@@ -17,9 +17,9 @@ import (
 
 // startApplications keeps n.applications up to date.
 func (n *node) startApplications(ctx context.Context) {
-	survey := &clientSurvey{n: n, heardAt: time.Now().Add(reconnectTime), lists: map[replicaID]*clientsOfReplica{}}
-	s := applications.Sources{Clients: survey.poll, GroupExists: n.hasGroup, Registry: &n.objects, Log: n.log,
-		Stores: func() bool { return n.metaBroker().svc.Leads() && n.objects.TakesDeltas() }}
+	survey := &clientSurvey{n: n, heardAt: time.Now().Add(reconnectTime), lists: map[groups.ReplicaID]*clientsOfReplica{}}
+	s := applications.Sources{Clients: survey.poll, GroupExists: n.groups.HasConsumerGroup, Registry: &n.objects, Log: n.log,
+		Stores: func() bool { return n.groups.Meta().Svc.Leads() && n.objects.TakesDeltas() }}
 	if n.trail != nil {
 		s.Trail = n.trail.Read(trail.Everything)
 	}
@@ -30,20 +30,13 @@ func (n *node) startApplications(ctx context.Context) {
 		defer n.recoverDiagnosis()
 		n.applications.Run(ctx, s)
 	}()
-	n.onStop(func(ctx context.Context) error {
+	n.stops.Add(func(ctx context.Context) error {
 		cancel()
 		select {
 		case <-done:
 		case <-ctx.Done(): // a request to another node is still waiting for its response
 		}
 		return nil
-	})
-}
-
-func (n *node) hasGroup(name string) bool {
-	return slices.ContainsFunc(n.brokers.all(), func(b *broker) bool {
-		_, ok := cmp.Or(b.copiedCatalog(), b.svc.Shard().Catalog()).Group(name)
-		return ok
 	})
 }
 
@@ -58,12 +51,12 @@ type clientsOfReplica struct {
 	at time.Time // of the last response
 }
 
-// readChangedClients returns a replica's clients unless their fingerprint is readArgs.From.
-var readChangedClients = newRead("changed-clients", func(_ context.Context, b *broker, a readArgs) (*clientsOfReplica, *service.Error) {
+// readChangedClients returns a replica's clients unless their fingerprint is groups.Args.From.
+var readChangedClients = groups.NewRead("changed-clients", func(_ context.Context, b *groups.Replica, a groups.Args) (*clientsOfReplica, *service.Error) {
 	list := &clientsOfReplica{}
-	if server := b.remoting.Load(); server != nil {
+	if server := b.Remoting.Load(); server != nil {
 		if list.Fingerprint = server.Clients().Fingerprint(); list.Fingerprint != a.From {
-			list.Clients = b.svc.Inspect.Clients()
+			list.Clients = b.Svc.Inspect.Clients()
 		}
 	}
 	return list, nil
@@ -73,7 +66,7 @@ var readChangedClients = newRead("changed-clients", func(_ context.Context, b *b
 type clientSurvey struct {
 	n       *node
 	heardAt time.Time // when all clients have had the time to register
-	lists   map[replicaID]*clientsOfReplica
+	lists   map[groups.ReplicaID]*clientsOfReplica
 	all     []inspect.Client
 }
 
@@ -107,21 +100,21 @@ func (s *clientSurvey) poll(ctx context.Context) applications.Clients {
 }
 
 // ask returns the responses of the replicas.
-func (s *clientSurvey) ask(ctx context.Context) map[replicaID]*clientsOfReplica {
+func (s *clientSurvey) ask(ctx context.Context) map[groups.ReplicaID]*clientsOfReplica {
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	responses := map[replicaID]*clientsOfReplica{}
-	for _, b := range s.n.brokers.all() {
-		for _, node := range append(s.n.readableReplicas(b), s.n.conf.Replication.ID) {
-			id, known := replicaID{b.name, node}, readArgs{}
+	responses := map[groups.ReplicaID]*clientsOfReplica{}
+	for _, b := range s.n.groups.All() {
+		for _, node := range append(s.n.groups.Readable(b), s.n.conf.Replication.ID) {
+			id, known := groups.ReplicaID{Group: b.Name, Node: node}, groups.Args{}
 			if old := s.lists[id]; old != nil {
 				known.From = old.Fingerprint
 			}
 			asking.Go(func() {
-				list, err := readChangedClients.onNode(ctx, s.n, b, node, known)
-				if errors.Is(err, errOmitted) && slices.Contains(s.n.readableReplicas(b), node) { // it may run an earlier release
+				list, err := readChangedClients.OnNode(ctx, &s.n.groups, b, node, known)
+				if errors.Is(err, groups.ErrOmitted) && slices.Contains(s.n.groups.Readable(b), node) { // it may run an earlier release
 					list = &clientsOfReplica{}
-					list.Clients, err = readClients.onNode(ctx, s.n, b, node, readArgs{})
+					list.Clients, err = groups.ReadClients.OnNode(ctx, &s.n.groups, b, node, groups.Args{})
 				}
 				if err == nil {
 					mu.Lock()

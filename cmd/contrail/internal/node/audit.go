@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
@@ -33,10 +33,11 @@ func (n *node) newAudit() {
 		return
 	}
 	hasReplica := func() bool {
-		_, elsewhere := n.remoteGroup(n.metaBroker())
+		_, elsewhere := n.groups.Remote(n.groups.Meta())
 		return !elsewhere
 	}
-	n.audit = cluster.NewAudit(n.conf.Audit, audit.Options{Node: n.conf.Node, Log: n.log, Save: n.saveAuditQueue}, n.meta,
+	n.audit = meta.NewAudit(time.Duration(n.conf.Audit.KeepFor), int(n.conf.Audit.KeepBytes),
+		audit.Options{Node: n.conf.Node, Log: n.log, Save: n.saveAuditQueue}, n.meta,
 		hasReplica)
 }
 
@@ -66,7 +67,7 @@ func (n *node) ownIdentity() wire.Identity {
 func (n *node) saveAuditQueue(data []byte) error {
 	path := filepath.Join(n.conf.Dir, auditQueueFile)
 	if data != nil {
-		return vfs.WriteFileAtomic(n.reservedDisk(), path, data)
+		return vfs.WriteFileAtomic(n.groups.ReservedDisk(), path, data)
 	}
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -80,7 +81,7 @@ func (n *node) loadAuditQueue() {
 	if n.audit == nil {
 		return
 	}
-	n.onStop(func(context.Context) error { n.audit.Close(); return nil })
+	n.stops.Add(func(context.Context) error { n.audit.Close(); return nil })
 	path := filepath.Join(n.conf.Dir, auditQueueFile)
 	data, err := vfs.ReadFile(vfs.OS{}, path, 2*audit.MaxQueueBytes)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -107,7 +108,7 @@ func (n *node) startAudit() {
 			warnings.Warn("tidy", time.Minute, "cannot merge or move its pages, which holds up retention; will retry", "err", err)
 		}
 	})
-	n.onStop(func(stopping context.Context) error {
+	n.stops.Add(func(stopping context.Context) error {
 		cancel()
 		stopExpiry()
 		stopTidying()

@@ -5,70 +5,29 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/netip"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/operations/site"
-	"github.com/contrailmq/contrail/broker/protocol/grpcapi"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/registrar"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/broker/storage/journal"
-	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/backups"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/diagnostics/catalog"
-	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/telemetry"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
-
-// broker is this node's replica of one broker group.
-type broker struct {
-	name     string
-	dir      string
-	listen   string
-	svc      *service.Service
-	remoting atomic.Pointer[remoting.Server] // nil until the port is open; requests may arrive earlier
-	grpc     atomic.Pointer[grpcapi.Member]  // nil until the port is open
-	// catalogCopy holds the topic and consumer group settings that were copied from the leader. It is nil if this node
-	// holds a replica. See remote_groups.go.
-	catalogCopy atomic.Pointer[catalogCopy]
-	reads       remoteReads  // see group_reads.go
-	counts      remoteCounts // see group_counts.go
-	opened      time.Time    // when the replica's counters started
-	journal     *journal.Log
-	inbox       *inbox
-	advertised  string         // address that clients dial
-	store       netip.AddrPort // the same address with an IP, used in message IDs
-	registrar   atomic.Pointer[registrar.Registrar]
-
-	registering sync.Mutex
-	stops       []func(context.Context) error // cleanup functions, in start order
-	logStops    int                           // how many of them precede that of the port
-
-	journalStart uint64 // sequence number of the next journal record at the time the replica was opened
-
-	reserve *reserve.Reserve // of the data directory; all replicas have the same
-	terms   cluster.Terms
-	ledTerm uint64 // last recorded term in which this replica led; owned by the shard's loop
-
-	freeze removalFreeze
-}
 
 func (n *node) startBrokers(ctx context.Context) error {
 	if n.site == nil { // otherwise openSite has locked it
@@ -84,56 +43,56 @@ func (n *node) startBrokers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	b := &broker{name: n.conf.Broker, dir: filepath.Join(n.conf.Dir, n.conf.Broker), listen: n.conf.Remoting.Listen,
-		advertised: advertised, store: store, inbox: &n.diagnosis.inbox}
-	n.brokers.add(b)
-	n.onStop(n.stopBrokers)
+	b := &groups.Replica{Name: n.conf.Broker, Dir: filepath.Join(n.conf.Dir, n.conf.Broker), Listen: n.conf.Remoting.Listen,
+		Advertised: advertised, Store: store, Observer: &n.diagnosis.inbox}
+	n.groups.Add(b)
+	n.stops.Add(n.groups.Stop)
 	if err := n.openBroker(ctx, b, n.serviceOptions(b)); err != nil {
 		return err
 	}
 	if err := errors.Join(n.openRegistry(), n.loadUsers(ctx)); err != nil {
 		return err
 	}
-	n.applyControls()
+	n.controls.Apply()
 	return n.startRemoting(b)
 }
 
 // openBroker opens a broker group's delivery journal and recovers its log.
-func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) error {
+func (n *node) openBroker(ctx context.Context, b *groups.Replica, o service.Options) error {
 	var err error
 	n.hadLog = n.hadLog || !noLog(o.Dir)
-	b.reserve = n.diskReserve()
-	if sameFileSystem(n.conf.Dir, b.dir, o.Dir) { // otherwise the replica keeps a reserve of its own
-		o.Reserve = b.reserve
+	b.Reserve = n.groups.Reserve()
+	if groups.SameFileSystem(n.conf.Dir, b.Dir, o.Dir) { // otherwise the replica keeps a reserve of its own
+		o.Reserve = b.Reserve
 	}
-	b.journal, err = journal.Open(journal.Options{FS: vfs.OS{}, Dir: filepath.Join(b.dir, "notes")})
+	b.Journal, err = journal.Open(journal.Options{FS: vfs.OS{}, Dir: filepath.Join(b.Dir, "notes")})
 	if err != nil {
 		return err
 	}
-	b.onStop(func(context.Context) error { return b.journal.Close() })
+	b.Stops.AddCloser(b.Journal.Close)
 	err = n.configureTieredStorage(b, &o)
 	if err != nil {
 		return err
 	}
 	start := time.Now()
-	b.opened = start
-	b.onStop(func(context.Context) error { b.reads.pool.Close(); return nil })
-	b.svc, err = service.Open(ctx, o)
+	b.Opened = start
+	b.Stops.Add(func(context.Context) error { b.Pool.Close(); return nil })
+	b.Svc, err = service.Open(ctx, o)
 	if errors.Is(err, shard.ErrForked) {
-		n.log.Warn("discarding the log, which is then copied again", "broker", b.name, "cause", err)
+		n.log.Warn("discarding the log, which is then copied again", "broker", b.Name, "cause", err)
 		if err = site.Discard(o.Dir); err == nil {
-			b.svc, err = service.Open(ctx, o)
+			b.Svc, err = service.Open(ctx, o)
 		}
 	}
 	if err != nil {
 		telemetry.Recovered(start, o.Dir, 0, err)
 		return withRecoveryStep(err, o.Dir)
 	}
-	telemetry.Recovered(start, o.Dir, b.svc.Shard().Applied(), nil)
-	b.journalStart = b.journal.Flushed()
-	b.onStop(func(context.Context) error { return b.svc.Close() })
+	telemetry.Recovered(start, o.Dir, b.Svc.Shard().Applied(), nil)
+	b.JournalStart = b.Journal.Flushed()
+	b.Stops.AddCloser(b.Svc.Close)
 	n.log.Info("log recovered", "dir", o.Dir, "took", time.Since(start).Round(time.Millisecond),
-		"entry", b.svc.Shard().Applied())
+		"entry", b.Svc.Shard().Applied())
 	return nil
 }
 
@@ -159,7 +118,7 @@ func (n *node) lockDir() error {
 	if err != nil {
 		return fmt.Errorf("dir: %s: %w", n.conf.Dir, err)
 	}
-	n.onStop(func(context.Context) error { return lock.Close() })
+	n.stops.AddCloser(lock.Close)
 	unfinished := filepath.Join(n.conf.Dir, backups.Unfinished)
 	_, err = vfs.ReadFile(vfs.OS{}, unfinished, 1<<10)
 	if err == nil {
@@ -168,15 +127,15 @@ func (n *node) lockDir() error {
 	return nil
 }
 
-func (n *node) serviceOptions(b *broker) service.Options {
+func (n *node) serviceOptions(b *groups.Replica) service.Options {
 	c := &n.conf
 	levels, _ := c.Timers.Delays() // validated by Config.Check
 	return service.Options{
 		DelayLevels: levels, MaxDelay: time.Duration(c.Timers.MaxDelay), Aliases: c.Timers.Aliases,
 		Transactions: c.Transactions.Settings(c.Log.KeepFor), Priorities: c.Priorities.Settings(),
-		Cluster: c.Cluster, Broker: b.name, NodeID: c.Node, Version: Version, Roles: c.Roles,
-		NameServer: c.ClientNameServers(b.store),
-		StoreHost:  b.store, FS: vfs.OS{}, Dir: filepath.Join(b.dir, "log"), SegmentBytes: int64(c.Log.SegmentBytes),
+		Cluster: c.Cluster, Broker: b.Name, NodeID: c.Node, Version: Version, Roles: c.Roles,
+		NameServer: c.ClientNameServers(b.Store),
+		StoreHost:  b.Store, FS: vfs.OS{}, Dir: filepath.Join(b.Dir, "log"), SegmentBytes: int64(c.Log.SegmentBytes),
 		Durable:         c.Log.Ack == "fdatasync",
 		Retention:       n.retention.Limits,
 		MaxMessage:      int(c.Log.MaxMessage),
@@ -184,23 +143,15 @@ func (n *node) serviceOptions(b *broker) service.Options {
 		AutoCreateTopic: c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,
 		CreateOnLookup: c.Log.CreateOnLookup, PollMax: time.Duration(c.Remoting.PollMax),
 		Speedup: int64(c.Timers.Speedup), MaxRetryDelay: time.Duration(c.Timers.MaxRetryDelay),
-		Delivered: b.recordDelivery, Times: b.recordEntryTimes, OnEvent: b.record,
-		Sealed: telemetry.Sealed, Digest: true, Controls: &n.controls, Layouts: n.layouts, Memory: n.memory,
-		Siblings: siblings{n, b.name},
-		HeldBack: n.heldBack, GapWait: time.Duration(c.Log.WaitAfterGap),
+		Delivered: b.RecordDelivery, Times: b.RecordEntryTimes, OnEvent: b.Record,
+		Sealed: telemetry.Sealed, Digest: true, Controls: &n.controls.Rules, Layouts: n.layouts, Memory: n.memory,
+		Siblings: n.groups.SiblingsOf(b),
+		HeldBack: n.reports.HeldBack, GapWait: time.Duration(c.Log.WaitAfterGap),
 	}
 }
 
-// portStats returns the port's counters, which are zero until it is open.
-func (b *broker) portStats() *rpc.Stats {
-	if srv := b.remoting.Load(); srv != nil {
-		return srv.Stats()
-	}
-	return new(rpc.Stats)
-}
-
-func (n *node) startRemoting(b *broker) error {
-	events := newRejectionAggregator(b.journal.AddEvent)
+func (n *node) startRemoting(b *groups.Replica) error {
+	events := groups.NewRejections(b.Journal.AddEvent)
 	rejected := func(x remoting.Rejection) {
 		n.diagnosis.inbox.addRejection(&x)
 		if x.Stops == remoting.StopsSending {
@@ -210,58 +161,58 @@ func (n *node) startRemoting(b *broker) error {
 			x.Topic, x.Group = "", ""
 		}
 		if !x.Repeat {
-			events.rejected(x)
+			events.Add(x)
 		}
 	}
-	srv, err := remoting.Start(b.svc, remoting.Options{
-		Cluster: n.conf.Cluster, Broker: b.name, Listen: b.listen, VIP: n.conf.Remoting.VIP, Log: n.log,
-		Leader: n.leaderOf(b), Reserved: n.reservedAddresses(), Others: func() []string { return n.otherReplicas(b) }, Reach: &n.reach,
+	srv, err := remoting.Start(b.Svc, remoting.Options{
+		Cluster: n.conf.Cluster, Broker: b.Name, Listen: b.Listen, VIP: n.conf.Remoting.VIP, Log: n.log,
+		Leader: n.groups.LeaderAddr(b), Reserved: n.reservedAddresses(), Others: func() []string { return n.groups.OtherAddrs(b) }, Reach: &n.reach,
 		MissingTopics: n.ownMissingTopics, Guide: n.guide,
-		BeforeWrite: b.journal.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.record, OnReject: rejected,
+		BeforeWrite: b.Journal.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.Record, OnReject: rejected,
 		Address: advertiser{n, b},
 		Node:    n, Console: n.locateConsole, Trail: &n.trailBackup, Alerts: n.handleAlertSync, Registry: n.objects.Handle,
-		Recall: group.LoadSaved(b.dir), Guard: n.guard,
+		Recall: group.LoadSaved(b.Dir), Guard: n.guard,
 		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
-		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
-		Peers: n.peerTLS(), Retention: n.changeRetention, RetentionLoss: n.retentionLossHandler(b),
-		Audit: n.remotingAudit(), Deleted: n.forgetDeleted, Controls: n.serveControls, Site: n.site.Handlers(),
-		ReadReplica: n.readHandler(b), Siblings: n.remotingServers, ForwardReply: n.forwardReply,
+		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.hosts.Has,
+		Peers: n.peerTLS(), Retention: n.retentionChanges.Serve, RetentionLoss: n.retentionChanges.LossHandler(b),
+		Audit: n.remotingAudit(), Deleted: n.forgetDeleted, Controls: n.controls.Serve, Site: n.site.Handlers(),
+		ReadReplica: n.groups.ReadHandler(b), Siblings: n.groups.RemotingServers, ForwardReply: n.groups.ForwardReply,
 		ApacheNameServers: n.apacheNameServers, RejectedSends: func() any { return n.rejectedSends.Recent() }, HeldRows: n.serveHeldRows,
 	})
 	if err != nil {
 		return fmt.Errorf("%w (remoting.listen)", err)
 	}
-	b.remoting.Store(srv)
-	b.grpc.Store(n.grpcMember(b, rejected))
-	b.logStops = len(b.stops)
-	b.onStop(srv.Shutdown)
+	b.Remoting.Store(srv)
+	b.GRPC.Store(n.grpcMember(b, rejected))
+	b.LogStops = len(b.Stops)
+	b.Stops.Add(srv.Shutdown)
 	if n.site.Standby() {
 		return nil
 	}
-	n.startRegistrySaver(b)
-	n.log.Info("broker listening", "broker", b.name, "address", srv.Addr(), "clientsDial", b.advertised,
+	n.groups.SaveClients(b)
+	n.log.Info("broker listening", "broker", b.Name, "address", srv.Addr(), "clientsDial", b.Advertised,
 		"ack", n.conf.Log.Ack)
-	if !n.guard.Enforces() && !strings.HasPrefix(b.listen, "127.") {
-		n.log.Warn("any client that can reach the broker port can send and consume (access.mode)", "address", b.listen,
+	if !n.guard.Enforces() && !strings.HasPrefix(b.Listen, "127.") {
+		n.log.Warn("any client that can reach the broker port can send and consume (access.mode)", "address", b.Listen,
 			"mode", n.conf.Access.Mode)
 	}
-	m := namesrv.Member{Cluster: n.conf.Cluster, Broker: b.name, Addr: b.advertised, ID: b.svc.BrokerID(),
-		Term: b.svc.Shard().Term()}
-	_, retired := n.topology().Retired[b.name]
-	b.svc.Members.Retired.Store(retired)
-	reg := registrar.Start(m, n.nameServers(), routedTopics{b.svc}, n.log)
-	b.registrar.Store(reg)
+	m := namesrv.Member{Cluster: n.conf.Cluster, Broker: b.Name, Addr: b.Advertised, ID: b.Svc.BrokerID(),
+		Term: b.Svc.Shard().Term()}
+	_, retired := n.groups.Topology().Retired[b.Name]
+	b.Svc.Members.Retired.Store(retired)
+	reg := registrar.Start(m, n.nameServers(), routedTopics{b.Svc}, n.log)
+	b.Registrar.Store(reg)
 	changed := n.followMigration(b, reg)
-	b.svc.Admin.OnTopicChange(func(names ...string) { changed.Store(true); reg.Changed(names...) })
-	reg.Refresh()                   // a new leader may have created the system topics since the first registration
-	first := b == n.brokers.first() // record start and stop once per node, not once per broker group
+	b.Svc.Admin.OnTopicChange(func(names ...string) { changed.Store(true); reg.Changed(names...) })
+	reg.Refresh()                 // a new leader may have created the system topics since the first registration
+	first := b == n.groups.Meta() // record start and stop once per node, not once per broker group
 	if first {
-		b.record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version, trail.DetailJournal,
+		b.Record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version, trail.DetailJournal,
 			n.journalState()))
 	}
-	b.onStop(func(context.Context) error {
+	b.Stops.Add(func(context.Context) error {
 		if first {
-			b.record(journal.NewEvent(journal.NodeStopping, "node", n.conf.Node))
+			b.Record(journal.NewEvent(journal.NodeStopping, "node", n.conf.Node))
 		}
 		reg.Close()
 		return nil
@@ -273,22 +224,10 @@ func (n *node) startRemoting(b *broker) error {
 // groups that were added later.
 func (n *node) reservedAddresses() []string {
 	all := n.conf.ReservedAddresses()
-	for _, g := range n.topology().Groups {
+	for _, g := range n.groups.Topology().Groups {
 		all = slices.AppendSeq(all, maps.Values(g.Addrs))
 	}
 	return all
-}
-
-// isOwnBroker reports whether addr is the address of a replica in this node's cluster.
-func (n *node) isOwnBroker(addr string) bool {
-	var all []string
-	for _, p := range n.conf.Replication.Nodes {
-		all = slices.AppendSeq(all, maps.Values(p.Brokers))
-	}
-	for _, g := range n.topology().Groups {
-		all = slices.AppendSeq(all, maps.Values(g.Addrs))
-	}
-	return slices.Contains(all, addr)
 }
 
 // nameServers returns the name servers that this node's brokers register with.
@@ -300,42 +239,6 @@ func (n *node) nameServers() (servers []registrar.NameServer) {
 		servers = append(servers, registrar.NewRemote(admin.BrokerAt(a, 0)))
 	}
 	return servers
-}
-
-// recordDelivery adds a delivery to the journal. The protocol server flushes the journal before it writes the
-// response.
-func (b *broker) recordDelivery(d service.Delivery) {
-	n := journal.Delivery{
-		Topic: d.Topic, Group: d.Group, Client: d.Identity.ClientID, Language: d.Identity.Language,
-		Version:      d.Identity.Version,
-		Subscription: d.Subscription, QueueID: d.QueueID, From: d.From, To: d.To, RequestedMicros: d.RequestedMicros,
-		SentMicros: d.SentMicros, WaitedMicros: d.WaitedMicros, Messages: uint32(d.Messages),
-		Filtered: uint32(d.Filtered),
-		Bytes:    uint64(d.Bytes), Attempt: 1, Skipped: d.Skipped,
-	}
-	n.SentMicros = b.svc.Shard().LogTime(d.SentMicros)
-	n.RequestedMicros += n.SentMicros - d.SentMicros
-	if d.Client != nil {
-		n.Addr, n.Protocol = d.Client.AddrText(), d.Client.Protocol
-	}
-	b.journal.AddDelivery(&n)
-}
-
-func (b *broker) recordEntryTimes(index uint64, appended, synced, committed, acked int64, slowest uint64) {
-	b.journal.AddEntryTimes(journal.EntryTimes{
-		Index: index, AppendedMicros: appended, SyncedMicros: synced, CommittedMicros: committed, AckedMicros: acked,
-		Slowest: slowest,
-	})
-}
-
-// record writes an event to the journal, with the current time and its English text.
-func (b *broker) record(e journal.Event) { b.recordAt(e, time.Now().UnixMicro()) }
-
-func (b *broker) recordAt(e journal.Event, micros int64) {
-	e.AtMicros = micros
-	e.Text = changes.EventText(catalog.Locale{}, &trail.Event{Kind: e.Kind, Text: e.Text, Detail: e.Detail})
-	b.journal.AddEvent(&e)
-	b.inbox.addEvent(&e)
 }
 
 var errNoBroker = errors.New("this node does not have the broker role")

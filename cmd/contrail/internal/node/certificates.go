@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/view"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
@@ -59,13 +60,13 @@ func (n *node) certificates() (all []inspect.Certificate) {
 // brokerWithCertificates adds the certificates to the console's view of the node. They belong to the process, not to a
 // broker group.
 type brokerWithCertificates struct {
-	*freshBroker
+	*view.Fresh
 	n *node
 }
 
 // InspectNode implements server.Broker.
 func (b brokerWithCertificates) InspectNode() inspect.Node {
-	in := b.freshBroker.InspectNode()
+	in := b.Fresh.InspectNode()
 	in.Certificates = b.n.certificates()
 	return in
 }
@@ -88,7 +89,7 @@ func (n *node) watchCertificates() {
 			}
 		}
 	}()
-	n.onStop(func(context.Context) error { cancel(); return nil }) // a read from a hung mount must not delay shutdown
+	n.stops.AddFunc(cancel) // a read from a hung mount must not delay shutdown
 }
 
 // reloadCertificates reads all certificate files. It logs only changes, unless an operator requested the reload.

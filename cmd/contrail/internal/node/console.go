@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/view"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/observe/metrics"
 	"github.com/contrailmq/contrail/broker/operations/admin"
@@ -27,10 +28,10 @@ import (
 )
 
 func (n *node) startConsole() error {
-	if n.brokers.first() == nil {
+	if n.groups.Meta() == nil {
 		return errNoBroker
 	}
-	b := n.consoleBroker()
+	b := n.view
 	page, err := web.FS()
 	if err != nil {
 		return fmt.Errorf("console: %w", err)
@@ -49,15 +50,15 @@ func (n *node) startConsole() error {
 	}
 	operator := n.consoleOperator()
 	console, err := server.New(server.Options{
-		Broker: brokerWithCertificates{&freshBroker{consoleBroker: b}, n}, Flow: n.clusterFlow, Backlog: b.backlog,
+		Broker: brokerWithCertificates{b.Fresh(), n}, Flow: n.reports.ClusterFlow, Backlog: b.Backlog,
 		Cluster:  consoleAdmin{n, operator.Client},
 		Operator: operator, NoChanges: n.readOnlyReason(l.Addr()), ReadTrail: readTrail, Alarms: n.consoleAlerts(),
 		Audit:   n.audit,
-		Ranges:  n.openRanges,
-		Reports: &reports{fs: vfs.OS{}, dir: filepath.Join(n.conf.Dir, "checks"), log: n.log},
+		Ranges:  b.OpenRanges,
+		Reports: &checkReports{fs: vfs.OS{}, dir: filepath.Join(n.conf.Dir, "checks"), log: n.log},
 		Post:    n.eventPoster(), People: n.consoleAuthenticator(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
 		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
-		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.omittedGroups,
+		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.groups.Omitted,
 		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing, Provider: sso.New(&n.conf.Console.OIDC),
 		Mapping:  n.conf.Console.OIDC.Mapping(),
 		Findings: n.consoleFindings, Flows: n.watchedFlows, Registry: &n.objects, TestReceiver: n.receiverTester(),
@@ -70,7 +71,7 @@ func (n *node) startConsole() error {
 		ReplayRule:        n.ruleReplayer(),
 		DeliverReplay:     n.deliverReplay,
 		Controls:          consoleControls{n, operator.Client},
-		StoredBetween:     b.storedBetween,
+		StoredBetween:     b.StoredBetween,
 		HeavyQueryLimit:   n.heavyQueries(),
 		ApplicationSource: &n.applications,
 		Manual:            docs.Files,
@@ -93,21 +94,10 @@ func (n *node) startConsole() error {
 			n.log.Error("console server failed", "err", err)
 		}
 	}()
-	n.onStop(func(ctx context.Context) error { return errors.Join(console.Close(), h.Shutdown(ctx)) })
+	n.stops.Add(func(ctx context.Context) error { return errors.Join(console.Close(), h.Shutdown(ctx)) })
 	n.consoleURL = scheme + "://" + l.Addr().String() + n.conf.Console.BasePath + "/"
 	n.log.Info("console listens", "page", n.consoleURL)
 	return nil
-}
-
-func (n *node) consoleBroker() consoleBroker {
-	c := consoleBroker{n: n, brokers: n.brokers.all, grpc: n.conf.ClientGRPC(), addr: n.memberAddr, site: n.site,
-		external: n.externalStats()}
-	if n.members != nil {
-		c.connected, c.remoteGroup = n.members.connected, n.remoteGroup
-	} else {
-		c.addr = func(string, uint64) string { return n.metaBroker().store.String() }
-	}
-	return c
 }
 
 func onLoopback(addr net.Addr) bool {
@@ -161,14 +151,14 @@ func (c consoleAdmin) ChangeQueues(topic string, q api.QueuesChange) ([]string, 
 }
 
 // metrics creates the metrics that the console serves at /metrics.
-func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
-	o := metrics.Options{Source: b, Front: n.portTotals, Latency: &n.latency, Waiting: b.waiting, Version: Version,
-		Backups: n.backups.get, Audit: n.audit.Stats, Certificates: n.certificates, Omitted: n.omittedGroups,
-		Quotas: func() []inspect.QuotaState { return n.controls.Quotas().States(true) },
+func (n *node) metrics(b *view.Broker) (*metrics.Metrics, error) {
+	o := metrics.Options{Source: b, Front: n.portTotals, Latency: &n.latency, Waiting: b.Waiting, Version: Version,
+		Backups: n.backups.get, Audit: n.audit.Stats, Certificates: n.certificates, Omitted: n.groups.Omitted,
+		Quotas: func() []inspect.QuotaState { return n.controls.Rules.Quotas().States(true) },
 		Proxy:  n.conf.GRPC.Listen != "", Revision: Revision,
 		Topics: n.conf.Console.MetricsTopics, Groups: n.conf.Console.MetricsGroups}
-	if n.members != nil {
-		o.PlaintextPeers = n.members.plaintextPeers
+	if n.groups.Net != nil {
+		o.PlaintextPeers = n.groups.Net.PlaintextPeers
 	}
 	if n.trail != nil {
 		o.Trail = func() metrics.Trail {
@@ -198,9 +188,9 @@ func (n *node) portTotals() (sum metrics.Front) {
 	if s := n.externalStats(); s != nil {
 		ports = append(ports, s)
 	}
-	for _, b := range n.brokers.all() {
-		ports = append(ports, b.portStats())
-		sum.HeldPulls += int64(b.svc.PendingPolls())
+	for _, b := range n.groups.All() {
+		ports = append(ports, b.PortStats())
+		sum.HeldPulls += int64(b.Svc.PendingPolls())
 		sum.HeldPullsMax += service.PollsMax
 	}
 	for _, s := range ports {
@@ -218,30 +208,4 @@ func (n *node) portTotals() (sum metrics.Front) {
 		sum.Writes += s.Writes.Load()
 	}
 	return sum
-}
-
-// ownAddr returns the address at which this process reaches its own replica of the first broker group. A single node does
-// not dial its advertised address, because a port mapping may not work from inside a container.
-func (n *node) ownAddr() string {
-	b := n.metaBroker()
-	host, port, _ := net.SplitHostPort(b.listen)
-	switch {
-	case n.conf.Replication.On() || n.conf.Remoting.Advertise == "":
-		return b.store.String()
-	case host == "" || net.ParseIP(host).IsUnspecified():
-		return net.JoinHostPort("127.0.0.1", port)
-	}
-	return b.listen
-}
-
-// memberAddr returns the address at which this node reaches a replica of a broker group. In a cluster, clients dial it too.
-func (n *node) memberAddr(group string, member uint64) string {
-	if r := &n.conf.Replication; r.On() {
-		if p := r.Node(member); p != nil && p.Brokers[group] != "" {
-			return p.Brokers[group]
-		}
-		g, _ := n.topology().Group(group)
-		return g.Addrs[member]
-	}
-	return n.ownAddr()
 }

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/cluster/view"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
@@ -23,12 +25,12 @@ import (
 // consoleOperator performs the console's actions. Like the commands, it sends changes to the
 // leaders through the broker port.
 type consoleOperator struct {
-	broker consoleBroker
+	broker *view.Broker
 	admin.Client
 }
 
 func (n *node) consoleOperator() consoleOperator {
-	return consoleOperator{n.consoleBroker(), admin.Client{Addr: n.ownAddr()}}
+	return consoleOperator{n.view, admin.Client{Addr: n.groups.OwnAddr()}}
 }
 
 // As implements server.Operator.
@@ -92,11 +94,11 @@ func (c consoleOperator) groupNamed(name string) (*inspect.BrokerGroup, error) {
 // DeadLetters and the following methods implement server.Operator.
 func (c consoleOperator) DeadLetters(broker, group string, from int64, limit int) (list inspect.DeadLetterList,
 	err error) {
-	b := c.broker.n.brokers.find(broker)
+	b := c.broker.Groups.Find(broker)
 	if b == nil {
 		return list, fmt.Errorf("broker group %q is not in this cluster", broker)
 	}
-	list, err = readDeadLetters.from(context.Background(), c.broker.n, b, readArgs{Group: group, From: from, Limit: limit})
+	list, err = groups.ReadDeadLetters.From(context.Background(), c.broker.Groups, b, groups.Args{Group: group, From: from, Limit: limit})
 	if rejected, ok := errors.AsType[*service.Error](err); ok {
 		return list, &admin.BrokerError{Code: rejected.Code, Text: rejected.Text}
 	}

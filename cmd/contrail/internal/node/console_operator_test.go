@@ -2,11 +2,13 @@ package node
 
 import (
 	"errors"
+	"log/slog"
 	"net"
 	"net/netip"
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/service"
@@ -17,9 +19,9 @@ import (
 
 // operatorOf returns a console operator for a single broker.
 func operatorOf(addr string, svc *service.Service) consoleOperator {
-	n := &node{}
-	n.brokers.add(&broker{name: "broker-a", svc: svc})
-	return consoleOperator{n.consoleBroker(), admin.Client{Addr: addr}}
+	n := newNode(config.Default(), slog.New(slog.DiscardHandler))
+	n.groups.Add(&groups.Replica{Name: "broker-a", Svc: svc})
+	return consoleOperator{n.view, admin.Client{Addr: addr}}
 }
 
 func rejectionCode(err error) int {

@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/peer"
 	"github.com/contrailmq/contrail/broker/observe/reach"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -13,12 +13,12 @@ const reachTimeout = time.Second
 
 // unreachedHosts asks all nodes for the hosts that keep fetching routes without connecting to a broker.
 func (n *node) unreachedHosts() *api.UnreachedHosts {
-	others, now := n.otherNodes(), time.Now()
+	others, now := n.groups.Others(), time.Now()
 	reports := make([]reach.Report, len(others), len(others)+1)
 	var requests sync.WaitGroup
 	for i, p := range others {
 		requests.Go(func() {
-			reports[i], _ = reachCall.Once(p.Brokers[n.metaBroker().name], reachTimeout, peer.None{}) // an empty report counts as incomplete
+			reports[i], _ = reachCall.Once(p.Brokers[n.groups.Meta().Name], reachTimeout, peer.None{}) // an empty report counts as incomplete
 		})
 	}
 	requests.Wait()

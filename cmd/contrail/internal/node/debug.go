@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -30,7 +29,7 @@ func (n *node) startDebug() error {
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	s := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	go func() { _ = s.Serve(l) }()
-	n.onStop(func(context.Context) error { return s.Close() })
+	n.stops.AddCloser(s.Close)
 	n.log.Info("pprof server listening", "address", l.Addr())
 	return nil
 }

@@ -28,7 +28,7 @@ func (n *node) startDefinitions(ctx context.Context) {
 	client.By = provision.Actor
 	job := &provision.Job{Definitions: d, Manager: client.Manager(), Registry: &n.objects}
 	n.provisioning.Store(true)
-	if n.members == nil && n.createDefinitions(ctx, job) == nil {
+	if n.groups.Net == nil && n.createDefinitions(ctx, job) == nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -51,7 +51,7 @@ func (n *node) startDefinitions(ctx context.Context) {
 		}
 	}()
 	// Shutdown does not wait for a request in flight, which would delay the transfer of leadership.
-	n.onStop(func(context.Context) error { cancel(); return nil })
+	n.stops.AddFunc(cancel)
 }
 
 func (n *node) createDefinitions(ctx context.Context, job *provision.Job) error {

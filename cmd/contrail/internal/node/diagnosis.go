@@ -2,7 +2,6 @@ package node
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/gob"
 	"encoding/json"
@@ -10,20 +9,20 @@ import (
 	"io/fs"
 	"path/filepath"
 	"runtime/debug"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 )
 
@@ -46,9 +45,12 @@ const (
 // frame per time bucket. It fetches the other nodes' frames and analyzes them all. Every console therefore shows the
 // same findings, and the history survives the loss of any node.
 type diagnosis struct {
-	report  atomic.Pointer[findings.Report]
-	inbox   inbox
-	ofFlows atomic.Pointer[[]findings.Finding]
+	report      atomic.Pointer[findings.Report]
+	inbox       inbox
+	flows       atomic.Pointer[flows.Watcher]
+	flowsReadAt atomic.Int64
+	readFlows   groups.Read[*flows.Watcher]
+	ofFlows     atomic.Pointer[[]findings.Finding]
 
 	mu     sync.Mutex
 	frames []ledger.Frame // this node's most recent frames
@@ -87,7 +89,7 @@ func (n *node) startDiagnosis(ctx context.Context) {
 			go n.askConsumers(ctx) // not awaited, so that an unresponsive consumer does not delay shutdown
 		}
 	}
-	n.onStop(func(context.Context) error { cancel(); running.Wait(); return nil })
+	n.stops.Add(func(context.Context) error { cancel(); running.Wait(); return nil })
 }
 
 // recoverDiagnosis recovers from a panic, so that a bug in live diagnosis cannot stop the broker. The console then
@@ -134,11 +136,11 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 	var peers []*rpc.Client
 	for _, p := range n.conf.Replication.Nodes {
 		if p.ID != n.conf.Replication.ID {
-			c := admin.BrokerAt(p.Brokers[n.metaBroker().name], frameWait+time.Second)
+			c := admin.BrokerAt(p.Brokers[n.groups.Meta().Name], frameWait+time.Second)
 			peers = append(peers, &c)
 		}
 	}
-	in := findings.Input{ReadOnly: n.isReadOnly, HasOwnRetention: n.hasOwnRetention}
+	in := findings.Input{ReadOnly: n.groups.IsReadOnly, HasOwnRetention: n.groups.HasOwnRetention}
 	var objects *registry.State
 	var historyDue, episodesDue time.Time
 	writable := false // the last write succeeded
@@ -149,15 +151,15 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 			break
 		}
 		in.EndMicros, in.Frames, in.Brokers = own.EndMicros, append(frames, own), nil
-		for _, b := range n.brokers.all() {
-			in.Brokers = append(in.Brokers, b.name)
+		for _, b := range n.groups.All() {
+			in.Brokers = append(in.Brokers, b.Name)
 		}
 		if current := n.objects.Current(); !current.Same(objects, registry.KindGroupExpectation, registry.KindTopicExpectation, registry.KindGroupUse) {
 			objects = current
 			in.Groups, in.Topics = expectations(objects, registry.KindGroupExpectation), expectations(objects, registry.KindTopicExpectation)
 			in.Use = objects.GroupUses()
 		}
-		in.Problems, in.Quotas = n.Cluster().Health.Problems, n.controls.Quotas().States(false)
+		in.Problems, in.Quotas = n.Cluster().Health.Problems, n.controls.Rules.Quotas().States(false)
 		in.ManyDeadLetters = n.groupsWithAlert("many-dead-letters")
 		in.DeadLetters = n.deadLetterCounts()
 		in.OldHalfMessage = len(n.groupsWithAlert("half-message-old")) > 0
@@ -260,24 +262,4 @@ func (d *diagnosis) currentFindings(match func(*findings.Finding) bool) ([]findi
 // findingsOf returns the findings of a consumer group, and those that belong to none.
 func (d *diagnosis) findingsOf(group string) ([]findings.Finding, findings.Coverage) {
 	return d.currentFindings(func(f *findings.Finding) bool { return len(f.Groups) == 0 || f.Groups[0] == group })
-}
-
-// isReadOnly reports whether a topic exists, and no broker group accepts sends to it.
-func (n *node) isReadOnly(topic string) (readOnly bool) {
-	for _, b := range n.brokers.all() {
-		if t, ok := cmp.Or(b.copiedCatalog(), b.svc.Shard().Catalog()).Topic(topic); ok {
-			if readOnly = t.Perm&catalog.PermWrite == 0; !readOnly {
-				return false
-			}
-		}
-	}
-	return readOnly
-}
-
-// hasOwnRetention reports whether a topic has a retention that replaces the cluster's.
-func (n *node) hasOwnRetention(topic string) bool {
-	return slices.ContainsFunc(n.brokers.all(), func(b *broker) bool {
-		t, ok := cmp.Or(b.copiedCatalog(), b.svc.Shard().Catalog()).Topic(topic)
-		return ok && t.KeepFor() > 0
-	})
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
 	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -16,7 +18,7 @@ import (
 const maxInbox = 10_000
 
 // An inbox collects the ledger's inputs from any goroutine and any replica, whether or not this node leads. The zero
-// value is ready to use, and a nil inbox discards everything.
+// value is ready to use.
 type inbox struct {
 	mu sync.Mutex
 	mail
@@ -38,8 +40,14 @@ type rejected struct {
 // clientEvents are the kinds of events that clients cause in large numbers, and that the ledger does not use.
 var clientEvents = []string{"connect", "disconnect"}
 
-func (b *inbox) addEvent(e *journal.Event) {
-	if b == nil || slices.Contains(clientEvents, e.Kind) {
+// Word implements groups.Observer.
+func (*inbox) Word(e *journal.Event) string {
+	return changes.EventText(catalog.Locale{}, &trail.Event{Kind: e.Kind, Text: e.Text, Detail: e.Detail})
+}
+
+// Observe implements groups.Observer.
+func (b *inbox) Observe(e *journal.Event) {
+	if slices.Contains(clientEvents, e.Kind) {
 		return
 	}
 	b.mu.Lock()

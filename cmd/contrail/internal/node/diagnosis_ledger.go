@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -28,7 +29,7 @@ const (
 // A feed passes a broker group's new trail rows to the ledger while this node leads the group. It derives
 // them from a digest of the log and from the delivery journal, so the ledger does not depend on ClickHouse.
 type feed struct {
-	b        *broker
+	b        *groups.Replica
 	deriver  *derive.Deriver     // nil while this node does not lead
 	digest   *entry.Digest       // the digest that was read last; it is handed back to the shard for reuse
 	journal  *journal.Reader     // nil after a gap
@@ -40,7 +41,7 @@ type feed struct {
 // recordLedger calls closed with the frame of each time bucket, until ctx is canceled. Buckets end at multiples of
 // ledger.Step, so they are aligned across nodes.
 func (n *node) recordLedger(ctx context.Context, closed func(ledger.Frame)) {
-	r, feeds := ledger.NewRecorder(), map[*broker]*feed{}
+	r, feeds := ledger.NewRecorder(), map[*groups.Replica]*feed{}
 	defer func() {
 		for _, f := range feeds {
 			f.skip(r)
@@ -48,7 +49,7 @@ func (n *node) recordLedger(ctx context.Context, closed func(ledger.Frame)) {
 	}()
 	bucket := time.Now().Truncate(ledger.Step)
 	for {
-		for _, b := range n.brokers.all() {
+		for _, b := range n.groups.All() {
 			if feeds[b] == nil {
 				feeds[b] = &feed{b: b, digest: new(entry.Digest)}
 			}
@@ -56,7 +57,7 @@ func (n *node) recordLedger(ctx context.Context, closed func(ledger.Frame)) {
 		now := time.Now()
 		for _, f := range feeds {
 			if err := f.advance(r); err != nil {
-				n.log.Warn("the ledger of live diagnosis has a gap", "broker", f.b.name, "err", err)
+				n.log.Warn("the ledger of live diagnosis has a gap", "broker", f.b.Name, "err", err)
 				f.skip(r)
 			}
 		}
@@ -66,7 +67,7 @@ func (n *node) recordLedger(ctx context.Context, closed func(ledger.Frame)) {
 			var complete []string
 			for _, f := range feeds {
 				if f.complete && onTime {
-					complete = append(complete, f.b.name)
+					complete = append(complete, f.b.Name)
 				}
 				f.complete = f.journal != nil && onTime
 				f.observe(r, end.UnixMicro())
@@ -89,13 +90,13 @@ func (f *feed) observe(r *ledger.Recorder, endMicros int64) {
 		return
 	}
 	if f.retries == nil {
-		f.retries = f.b.svc.Inspect.NewRetryIndex()
+		f.retries = f.b.Svc.Inspect.NewRetryIndex()
 	}
 	if !f.retries.Advance() {
 		r.RetriesBehind()
 	}
 	// Any other group has neither traffic nor a backlog, so the ledger has nothing to say about it.
-	groups := f.b.svc.Inspect.NotableGroups(append(r.Active(), f.retries.Groups()...))
+	groups := f.b.Svc.Inspect.NotableGroups(append(r.Active(), f.retries.Groups()...))
 	for _, g := range groups {
 		r.Retries(&g, f.retries.Of(&g))
 		r.Observe(&g, endMicros)
@@ -106,7 +107,7 @@ func (f *feed) observe(r *ledger.Recorder, endMicros int64) {
 // events, which reach the recorder through the inbox.
 type rows struct {
 	*ledger.Recorder
-	b       *broker
+	b       *groups.Replica
 	lookups int
 }
 
@@ -120,7 +121,7 @@ func (r logRows) Event(e *trail.Event) { r.Recorder.Event(e) }
 func (r *rows) Step(s *trail.StoredStep) {
 	if ledger.NeedsTopic(&s.Step) && r.lookups < maxLookups {
 		r.lookups++
-		if half, err := r.b.svc.ViewByPosition("", s.Place); err == nil {
+		if half, err := r.b.Svc.ViewByPosition("", s.Place); err == nil {
 			s.Topic = string(message.View(half).Destination())
 		}
 	}
@@ -132,23 +133,23 @@ func (r *rows) Step(s *trail.StoredStep) {
 func (f *feed) skip(r *ledger.Recorder) {
 	if f.journal != nil {
 		f.journal.Close()
-		r.Forget(f.b.name)
+		r.Forget(f.b.Name)
 	}
-	f.journal, f.record, f.complete = nil, f.b.journal.Flushed(), false
+	f.journal, f.record, f.complete = nil, f.b.Journal.Flushed(), false
 }
 
 // advance reads everything that has been written since the last call. It takes the digest before it reads the journal
 // but processes it afterward, so that the recorder sees each delivery before its acknowledgment.
 func (f *feed) advance(r *ledger.Recorder) error {
-	if !f.b.svc.Leads() {
+	if !f.b.Svc.Leads() {
 		// Leave the digest in the shard: it may already hold the producer definitions of a term that is just starting.
 		f.skip(r)
 		f.deriver = nil
 		return nil
 	}
-	f.digest = f.b.svc.Shard().SwapDigest(f.digest)
+	f.digest = f.b.Svc.Shard().SwapDigest(f.digest)
 	if f.deriver == nil {
-		f.deriver = derive.New(derive.Options{Broker: f.b.name, Brief: true})
+		f.deriver = derive.New(derive.Options{Broker: f.b.Name, Brief: true})
 	}
 	sink := &rows{Recorder: r, b: f.b}
 	journalErr := f.readJournal(sink)
@@ -165,11 +166,11 @@ func (f *feed) advance(r *ledger.Recorder) error {
 
 func (f *feed) readJournal(r *rows) error {
 	if f.journal == nil {
-		f.record = max(f.record, f.b.journalStart)
-		f.journal = f.b.journal.NewReader(f.record)
+		f.record = max(f.record, f.b.JournalStart)
+		f.journal = f.b.Journal.NewReader(f.record)
 	}
-	f.b.journal.Flush()
-	for end := f.b.journal.Flushed(); f.record < end; {
+	f.b.Journal.Flush()
+	for end := f.b.Journal.Flushed(); f.record < end; {
 		next, err := f.journal.Read(feedChunk,
 			func(record *journal.Record) error { f.deriver.Journal(record, r); return nil },
 			func(gap journal.Gap) error {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -40,7 +41,7 @@ func (n *node) askConsumers(ctx context.Context) {
 		maps.DeleteFunc(history, func(_ findings.Question, a *asked) bool { return now.Sub(a.next) > stacksEvery })
 		var due []findings.Question
 		for _, q := range n.diagnosis.report.Load().Ask {
-			if !slices.ContainsFunc(n.brokers.all(), func(b *broker) bool { return b.name == q.Broker && b.svc.Leads() }) {
+			if !slices.ContainsFunc(n.groups.All(), func(b *groups.Replica) bool { return b.Name == q.Broker && b.Svc.Leads() }) {
 				continue
 			}
 			if history[q] == nil {

@@ -14,8 +14,8 @@ import (
 // id lets a command check that a console and a broker port belong to the same cluster.
 func (n *node) id() inspect.NodeID {
 	var born int64
-	if n.started.Load() {
-		born = n.metaBroker().svc.Shard().Born()
+	if n.groups.Started.Load() {
+		born = n.groups.Meta().Svc.Shard().Born()
 	}
 	return inspect.NodeID(fmt.Sprintf("%s/%x", processID, born))
 }

@@ -6,9 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/alerts/health"
 	"github.com/contrailmq/contrail/broker/base/hostport"
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/health"
 )
 
 const drainInterval = 200 * time.Millisecond
@@ -67,7 +68,7 @@ func (l *lifecycle) markRouted() { l.routed.Store(new(time.Now())) }
 // settleTime returns how long after this start clients may be unable to use the node.
 func (n *node) settleTime() time.Duration {
 	switch {
-	case n.members == nil || !n.hadLog:
+	case n.groups.Net == nil || !n.hadLog:
 		return 0
 	case n.hasHostName(n.conf.Replication.ID):
 		return cluster.NameRefresh
@@ -77,19 +78,19 @@ func (n *node) settleTime() time.Duration {
 
 // hasHostName reports whether clients find a node through DNS, in which case its IP address may change at a restart.
 func (n *node) hasHostName(id uint64) bool {
-	return hostport.HasName(n.memberAddr(n.metaBroker().name, id))
+	return hostport.HasName(n.groups.Addr(n.groups.Meta().Name, id))
 }
 
 // drain sends this node's clients to the other nodes, and returns when the node can stop or ctx is done. It stores
 // nothing, so a node that is killed meanwhile starts like any other, and was only a follower.
 func (n *node) drain(ctx context.Context) {
-	if n.members == nil || n.site.Standby() {
+	if n.groups.Net == nil || n.site.Standby() {
 		return
 	}
 	limits, watch := n.conf.Shutdown, drainWatch{n: n, start: time.Now(), forwarded: n.forwardedRequests()}
 	n.life.stopping.Store(watch.start.UnixMilli()) // fails the readiness checks
 	n.transferLeadership(ctx)
-	for _, b := range n.brokers.all() {
+	for _, b := range n.groups.All() {
 		n.leaveRoutesIfStopping(b)
 	}
 	for last := cluster.NoWait; ctx.Err() == nil; sleep(ctx, drainInterval) {
@@ -111,11 +112,11 @@ func (n *node) drain(ctx context.Context) {
 }
 
 // leaveRoutesIfStopping takes a stopping node's replica out of the routes while another node leads its group.
-func (n *node) leaveRoutesIfStopping(b *broker) {
-	if reg := b.registrar.Load(); reg != nil && n.life.isStopping() {
-		b.registering.Lock()
-		defer b.registering.Unlock()
-		reg.SetWithdrawn(!b.svc.Leads())
+func (n *node) leaveRoutesIfStopping(b *groups.Replica) {
+	if reg := b.Registrar.Load(); reg != nil && n.life.isStopping() {
+		b.Registering.Lock()
+		defer b.Registering.Unlock()
+		reg.SetWithdrawn(!b.Svc.Leads())
 	}
 }
 
@@ -146,25 +147,25 @@ func (w *drainWatch) observe(now time.Time) cluster.Drain {
 	if count := n.forwardedRequests(); count != w.forwarded {
 		w.forwarded, w.forwardedAt = count, now
 	}
-	if leadsAny(n.brokers.all()) {
+	if leadsAny(n.groups.All()) {
 		n.life.markRouted()
 	}
-	stop := health.Stop{Node: n.conf.Replication.ID, Nodes: n.nodeHealth(now), Groups: n.consoleBroker().InspectNode().Groups}
+	stop := health.Stop{Node: n.conf.Replication.ID, Nodes: n.reports.Nodes(now), Groups: n.view.InspectNode().Groups}
 	return cluster.Drain{Elapsed: now.Sub(w.start), SinceRouted: now.Sub(*n.life.routed.Load()), SinceForwarded: now.Sub(w.forwardedAt),
 		Clients: n.clientConnections(), OthersTakeOver: stop.OthersTakeOver(), Needed: stop.NeededBy() != ""}
 }
 
 func (n *node) forwardedRequests() (count int64) {
-	for _, b := range n.brokers.all() {
-		count += b.portStats().Forwarded.Load()
+	for _, b := range n.groups.All() {
+		count += b.PortStats().Forwarded.Load()
 	}
 	return count
 }
 
 // clientConnections counts the connections of applications, without those of other nodes.
 func (n *node) clientConnections() (count int) {
-	for _, b := range n.brokers.all() {
-		count += int(b.portStats().Clients.Load())
+	for _, b := range n.groups.All() {
+		count += int(b.PortStats().Clients.Load())
 	}
 	if n.grpc != nil {
 		count += n.grpc.ClientConnections()

@@ -24,14 +24,14 @@ func (n *node) startExternal() error {
 	if e.Listen == "" {
 		return nil
 	}
-	gateway := remoting.NewGateway(remoting.GatewayOptions{Names: n.names, Servers: n.remotingServers,
-		OneGroup:  func() bool { return len(n.brokers.all()) == 1 && len(n.topology().Groups) == 0 },
+	gateway := remoting.NewGateway(remoting.GatewayOptions{Names: n.names, Servers: n.groups.RemotingServers,
+		OneGroup:  func() bool { return len(n.groups.All()) == 1 && len(n.groups.Topology().Groups) == 0 },
 		Addresses: n.externalAddresses, ApplicationsOnly: e.ApplicationsOnly,
 		OnResponse: n.latency.ObserveAll, Memory: n.memory, Log: n.log})
 	n.gateway.Store(gateway)
 	var ports []*external.Port
 	n.closeExternal = sync.OnceValue(func() error { return n.dismissExternalClients(ports) })
-	n.onStop(func(context.Context) error { return n.closeExternal() })
+	n.stops.AddCloser(n.closeExternal)
 	var serveGRPC func(net.Conn)
 	if n.grpc != nil {
 		serveGRPC = n.grpc.Serve
@@ -90,19 +90,9 @@ func (n *node) admitExternal() bool {
 	return ok
 }
 
-// remotingServers returns the remoting ports that are open.
-func (n *node) remotingServers() (all []*remoting.Server) {
-	for _, b := range n.brokers.all() {
-		if s := b.remoting.Load(); s != nil {
-			all = append(all, s)
-		}
-	}
-	return all
-}
-
 // externalAddresses implements remoting.GatewayOptions.Addresses.
 func (n *node) externalAddresses(local external.Addr, broker string) (shared, own string) {
-	if _, planned := n.topology().Group(broker); !planned && n.brokers.find(broker) == nil {
+	if _, planned := n.groups.Topology().Group(broker); !planned && n.groups.Find(broker) == nil {
 		return "", ""
 	}
 	e := &n.conf.External
@@ -115,16 +105,6 @@ func (n *node) externalStats() *rpc.Stats {
 		return g.Stats()
 	}
 	return nil
-}
-
-// otherReplicas returns the addresses of b's broker group on the other nodes.
-func (n *node) otherReplicas(b *broker) (all []string) {
-	for _, p := range n.otherNodes() {
-		if addr := n.memberAddr(b.name, p.ID); addr != "" {
-			all = append(all, addr)
-		}
-	}
-	return all
 }
 
 // localBroker implements namesrv.Options.Local.

@@ -121,7 +121,7 @@ func (n *node) firstAccepted(c *inspect.ClusterChange, node uint64, candidates [
 }
 
 func (n *node) requestOffer(node uint64, group, addr string, corrects bool) (string, *service.Error) {
-	offered, rejected := requestChange(n.memberAddr(n.metaBroker().name, node), offerTimeout,
+	offered, rejected := requestChange(n.groups.Addr(n.groups.Meta().Name, node), offerTimeout,
 		inspect.ClusterChange{Kind: inspect.Offer, Group: group, Addrs: map[uint64]string{node: addr}, Corrects: corrects})
 	return string(offered), rejected
 }
@@ -153,17 +153,17 @@ func nextAddrs(p topology.Topology, node *config.ReplicationNode, group string, 
 // running, else the one that c requests, else the next free one. It fails if the requested address is in use.
 func (n *node) offerAddr(c inspect.ClusterChange) (string, error) {
 	r := &n.conf.Replication
-	if b := n.brokers.find(c.Group); b != nil {
-		return b.advertised, nil
+	if b := n.groups.Find(c.Group); b != nil {
+		return b.Advertised, nil
 	}
-	if _, failed := n.topo.Failed.Load(c.Group); c.Corrects && !failed { // it may be about to open the old address
+	if _, failed := n.groups.Topo.Failed.Load(c.Group); c.Corrects && !failed { // it may be about to open the old address
 		return "", fmt.Errorf("broker group %s is still starting; try again", c.Group)
 	}
 	if requested := c.Addrs[r.ID]; requested != "" {
 		return requested, checkAddrFree(requested)
 	}
 	err := errors.New("no port is left")
-	for _, addr := range nextAddrs(n.topology(), r.Node(r.ID), c.Group, n.reservedAddresses()) {
+	for _, addr := range nextAddrs(n.groups.Topology(), r.Node(r.ID), c.Group, n.reservedAddresses()) {
 		if err = checkAddrFree(addr); err == nil {
 			return addr, nil
 		}

@@ -2,9 +2,9 @@ package node
 
 import (
 	"context"
-	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/service"
 )
 
@@ -15,26 +15,20 @@ import (
 // freezeLimit is well above the time that it takes to commit a removal, and for the group's leader to learn of it.
 const freezeLimit = 30 * time.Second
 
-// removalFreeze is a leader's state of such a freeze.
-type removalFreeze struct {
-	mu    sync.Mutex // held while the freeze begins or ends
-	since time.Time  // when a removal last relied on it, or when this leader found it
-}
-
 // freezeIfFinished is like unfinishedIn, but leaves the group frozen if nothing is unfinished. b must be the leader.
-func freezeIfFinished(ctx context.Context, b *broker, a readArgs) ([]string, *service.Error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+func freezeIfFinished(ctx context.Context, b *groups.Replica, a groups.Args) ([]string, *service.Error) {
+	ctx, cancel := context.WithTimeout(ctx, groups.ReadTimeout)
 	defer cancel()
-	b.freeze.mu.Lock()
-	defer b.freeze.mu.Unlock()
-	replica := b.svc.Shard()
+	b.Freeze.Lock()
+	defer b.Freeze.Unlock()
+	replica := b.Svc.Shard()
 	byOtherRemoval := replica.Frozen()
 	if err := replica.Freeze(ctx, true); err != nil {
-		return nil, service.Reject(service.CodeServiceNotAvailable, "cannot stop the writes to %s: %v", b.name, err)
+		return nil, service.Reject(service.CodeServiceNotAvailable, "cannot stop the writes to %s: %v", b.Name, err)
 	}
-	unfinished, rejected := unfinishedIn(b.svc, a.Readers, a.From)
+	unfinished, rejected := unfinishedIn(b.Svc, a.Readers, a.From)
 	if len(unfinished) == 0 && rejected == nil {
-		b.freeze.since = time.Now()
+		b.Freeze.Since = time.Now()
 	} else if !byOtherRemoval {
 		_ = replica.Freeze(ctx, false) // thawAbandoned tries again
 	}
@@ -46,21 +40,34 @@ func (n *node) thawAbandoned(ctx context.Context, now time.Time) {
 	if n.conf.Site.Name != "" { // the freeze belongs to a switch of sites
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := context.WithTimeout(ctx, groups.ReadTimeout)
 	defer cancel()
-	meta := n.groupState(n.metaBroker())
+	meta := n.groups.State(n.groups.Meta())
 	hearsOfRemovals := meta.Leader != 0 && (meta.Elsewhere || meta.CaughtUp(meta.Member, meta.Repairing))
-	for _, b := range n.brokers.all() {
-		b.freeze.mu.Lock()
+	for _, b := range n.groups.All() {
+		b.Freeze.Lock()
 		switch {
-		case !b.svc.Leads() || !b.svc.Shard().Frozen():
-			b.freeze.since = time.Time{}
-		case b.freeze.since.IsZero() || !hearsOfRemovals:
-			b.freeze.since = now
-		case now.Sub(b.freeze.since) > freezeLimit:
-			err := b.svc.Shard().Freeze(ctx, false)
-			n.log.Warn("the removal of a broker group did not finish; resuming its writes", "broker", b.name, "err", err)
+		case !b.Svc.Leads() || !b.Svc.Shard().Frozen():
+			b.Freeze.Since = time.Time{}
+		case b.Freeze.Since.IsZero() || !hearsOfRemovals:
+			b.Freeze.Since = now
+		case now.Sub(b.Freeze.Since) > freezeLimit:
+			err := b.Svc.Shard().Freeze(ctx, false)
+			n.log.Warn("the removal of a broker group did not finish; resuming its writes", "broker", b.Name, "err", err)
 		}
-		b.freeze.mu.Unlock()
+		b.Freeze.Unlock()
 	}
 }
+
+var (
+	readUnfinished = groups.NewRead("unfinished", func(ctx context.Context, b *groups.Replica, a groups.Args) ([]string, *service.Error) {
+		ctx, cancel := context.WithTimeout(ctx, groups.ReadTimeout)
+		defer cancel()
+		if err := b.Svc.Shard().Barrier(ctx); err != nil {
+			return nil, service.Reject(service.CodeServiceNotAvailable, "cannot confirm the leader of %s: %v", b.Name, err)
+		}
+		return unfinishedIn(b.Svc, a.Readers, a.From)
+	})
+	// readAndFreeze is the only read with an effect.
+	readAndFreeze = groups.NewRead("freeze-if-finished", freezeIfFinished)
+)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/service"
@@ -52,37 +53,37 @@ func (r routedTopics) routed(t catalog.Topic) catalog.Topic {
 
 // applyRetirements updates the routes of retired broker groups, and closes the removed ones.
 func (n *node) applyRetirements(ctx context.Context) {
-	for _, b := range n.brokers.all() {
-		r, retired := n.topology().Retired[b.name]
+	for _, b := range n.groups.All() {
+		r, retired := n.groups.Topology().Retired[b.Name]
 		if r.Removed {
 			n.closeRemoved(ctx, b)
-		} else if was := b.svc.Members.Retired.Swap(retired); was != retired {
-			b.registrar.Load().Refresh()
+		} else if was := b.Svc.Members.Retired.Swap(retired); was != retired {
+			b.Registrar.Load().Refresh()
 		}
 	}
 }
 
 // awaitRetirement waits until this node knows that a group is retired, so that it judges the next command accordingly.
 func (n *node) awaitRetirement(ctx context.Context, group string) {
-	for n.topology().Retired[group].Since == 0 && ctx.Err() == nil {
+	for n.groups.Topology().Retired[group].Since == 0 && ctx.Err() == nil {
 		time.Sleep(reconcileInterval / 5)
 	}
 }
 
 // closeRemoved takes a broker group out of service. Its log stays open, because requests on the gRPC and external ports may
 // still refer to it, and its files stay on the disk.
-func (n *node) closeRemoved(ctx context.Context, b *broker) {
+func (n *node) closeRemoved(ctx context.Context, b *groups.Replica) {
 	ctx, cancel := context.WithTimeout(ctx, shutdownTimeout)
 	defer cancel()
-	b.svc.Shard().Fence()
-	n.brokers.remove(b)
-	if err := b.stopAllBut(ctx, b.logStops); err != nil {
-		n.log.Warn("the port of a removed broker group did not close cleanly", "broker", b.name, "err", err)
+	b.Svc.Shard().Fence()
+	n.groups.Remove(b)
+	if err := b.Stops.StopAllBut(ctx, b.LogStops); err != nil {
+		n.log.Warn("the port of a removed broker group did not close cleanly", "broker", b.Name, "err", err)
 	}
 	if n.trail != nil {
-		n.trail.Drop(ctx, b.name)
+		n.trail.Drop(ctx, b.Name)
 	}
-	n.log.Info("broker group removed; its files are kept", "broker", b.name, "dir", b.dir)
+	n.log.Info("broker group removed; its files are kept", "broker", b.Name, "dir", b.Dir)
 }
 
 // checkRetirement returns an error if c retires or removes a broker group, and that is not safe. If a removal passes the
@@ -91,7 +92,7 @@ func (n *node) checkRetirement(c inspect.ClusterChange) error {
 	if !slices.Contains([]string{inspect.RetireGroup, inspect.UnretireGroup, inspect.RemoveGroup}, c.Kind) {
 		return nil
 	}
-	p := n.topology()
+	p := n.groups.Topology()
 	if err := p.CheckRetirable(n.layout(), c.Group); err != nil || c.Kind == inspect.UnretireGroup || p.Retired[c.Group].Removed {
 		return err
 	}
@@ -117,12 +118,12 @@ func (n *node) checkRetirement(c inspect.ClusterChange) error {
 // checkUpgraded returns an error if a node may run an older version, which would drop the retirements from the topology.
 // force excuses the replicas of broker groups without a leader, because those cannot be replaced.
 func (n *node) checkUpgraded(force bool) error {
-	for _, peer := range n.otherNodes() {
-		hasReplica := slices.ContainsFunc(n.brokers.all(), func(b *broker) bool {
-			g := n.groupState(b)
+	for _, peer := range n.groups.Others() {
+		hasReplica := slices.ContainsFunc(n.groups.All(), func(b *groups.Replica) bool {
+			g := n.groups.State(b)
 			return g.HasReplicaOn(peer.ID) && (g.Leader != 0 || !force)
 		})
-		switch version := n.flow.versionOf(peer.ID, time.Now()); {
+		switch version := n.reports.VersionOf(peer.ID, time.Now()); {
 		case version == "" && hasReplica:
 			return fmt.Errorf("node %d does not respond, so it may run an older version: start or replace it first", peer.ID)
 		case version != "" && version != fullVersion():
@@ -136,24 +137,24 @@ func (n *node) checkUpgraded(force bool) error {
 func (n *node) obstaclesTo(c inspect.ClusterChange, p topology.Topology) (obstacles []string, err error) {
 	var own []inspect.Topic
 	inOthers, readers := map[string]bool{}, map[string][]string{}
-	for _, b := range n.brokers.all() {
-		topics, err := readTopics.from(context.Background(), n, b, readArgs{})
+	for _, b := range n.groups.All() {
+		topics, err := groups.ReadTopics.From(context.Background(), &n.groups, b, groups.Args{})
 		if err != nil {
 			return nil, err
 		}
-		if b.name == c.Group {
+		if b.Name == c.Group {
 			own = topics
 		}
-		_, retired := p.Retired[b.name]
+		_, retired := p.Retired[b.Name]
 		for _, t := range topics {
-			inOthers[t.Name] = inOthers[t.Name] || b.name != c.Group && !retired
+			inOthers[t.Name] = inOthers[t.Name] || b.Name != c.Group && !retired
 			readers[t.Name] = manage.Union(readers[t.Name], t.Groups)
 		}
 	}
 	for _, t := range own {
 		if _, ofGroup := message.OwnerOf(t.Name); !t.System && !ofGroup && !inOthers[t.Name] {
 			obstacles = append(obstacles, fmt.Sprintf("topic %s is in no other broker group: run contrail topic set %[1]s --extend-to %s",
-				t.Name, n.metaBroker().name))
+				t.Name, n.groups.Meta().Name))
 		}
 	}
 	if c.Kind == inspect.RetireGroup {
@@ -162,17 +163,17 @@ func (n *node) obstaclesTo(c inspect.ClusterChange, p topology.Topology) (obstac
 	if _, err := p.RemoveGroup(c.Group, 0, false); err != nil {
 		return nil, err
 	}
-	b := n.brokers.find(c.Group)
-	if b == nil || n.leader(b) == 0 {
+	b := n.groups.Find(c.Group)
+	if b == nil || n.groups.Leader(b) == 0 {
 		return nil, fmt.Errorf("broker group %s has no leader, so its backlog is unknown; --force removes it anyway", c.Group)
 	}
-	args := readArgs{Readers: readers, From: p.Retired[c.Group].Since}
-	unfinished, err := readUnfinished.onNode(context.Background(), n, b, n.leader(b), args)
+	args := groups.Args{Readers: readers, From: p.Retired[c.Group].Since}
+	unfinished, err := readUnfinished.OnNode(context.Background(), &n.groups, b, n.groups.Leader(b), args)
 	obstacles = append(obstacles, unfinished...)
 	if err != nil || len(obstacles) > 0 || c.DryRun { // a freeze would disturb a group that is still in use
 		return obstacles, err
 	}
-	return readAndFreeze.onNode(context.Background(), n, b, n.leader(b), args)
+	return readAndFreeze.OnNode(context.Background(), &n.groups, b, n.groups.Leader(b), args)
 }
 
 // unfinishedIn describes the messages that removing a broker group would lose. readers lists the consumer groups of each topic in

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -29,9 +30,9 @@ func TestLastCheckOfRemoval(t *testing.T) {
 		c.Trail.Engine, c.Remoting.Listen = "off", testenv.FreeAddr(t)
 		c.Transactions.Timeout, c.Transactions.Interval, c.Transactions.ChecksMax = config.Duration(time.Second), config.Duration(time.Second), 1
 	})
-	b, client := n.metaBroker(), dialClient(t, n.conf.Remoting.Listen, wire.Credentials{})
+	b, client := n.groups.Meta(), dialClient(t, n.conf.Remoting.Listen, wire.Credentials{})
 	setQueues := func(count int32) {
-		if err := b.svc.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", count)); err != nil {
+		if err := b.Svc.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", count)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -39,7 +40,7 @@ func TestLastCheckOfRemoval(t *testing.T) {
 		return client.try(wire.SendMessage, "body", "producerGroup", "shop", "topic", "orders", "queueId", "3").Code == 0
 	}
 	check := func() string {
-		all, err := freezeIfFinished(t.Context(), b, readArgs{Readers: map[string][]string{"orders": {"billing"}}})
+		all, err := freezeIfFinished(t.Context(), b, groups.Args{Readers: map[string][]string{"orders": {"billing"}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -48,24 +49,24 @@ func TestLastCheckOfRemoval(t *testing.T) {
 
 	setQueues(4)
 	got := check()
-	n.thawAbandoned(t.Context(), b.freeze.since.Add(freezeLimit/2))
+	n.thawAbandoned(t.Context(), b.Freeze.Since.Add(freezeLimit/2))
 	if got != "" || accepts() {
 		t.Fatalf("an empty group is not frozen: %s", got)
 	}
-	n.thawAbandoned(t.Context(), b.freeze.since.Add(2*freezeLimit))
+	n.thawAbandoned(t.Context(), b.Freeze.Since.Add(2*freezeLimit))
 	if !accepts() {
 		t.Fatal("an abandoned freeze did not end")
 	}
 
 	setQueues(1)
-	if got := check(); !strings.Contains(got, "billing") || b.svc.Shard().Frozen() {
-		t.Fatalf("with a backlog in a removed queue: got %q, frozen: %v", got, b.svc.Shard().Frozen())
+	if got := check(); !strings.Contains(got, "billing") || b.Svc.Shard().Frozen() {
+		t.Fatalf("with a backlog in a removed queue: got %q, frozen: %v", got, b.Svc.Shard().Frozen())
 	}
 	setQueues(4)
 	client.do(wire.UpdateConsumerOffset, "", "consumerGroup", "billing", "topic", "orders", "queueId", "3", "commitOffset", "1")
 	setQueues(1)
 	client.send("shop", "orders", "half", message.FlagTxPrepared, "TRAN_MSG", "true")
-	testenv.Eventually(t, "the transaction is discarded", func() bool { return b.svc.Transactions.List("", 0).GivenUp == 1 })
+	testenv.Eventually(t, "the transaction is discarded", func() bool { return b.Svc.Transactions.List("", 0).GivenUp == 1 })
 	if got := check(); strings.Contains(got, "billing") || !strings.Contains(got, txn.DiscardTopic) {
 		t.Errorf("with a discarded transaction and no backlog: got %q", got)
 	}

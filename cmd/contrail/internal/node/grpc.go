@@ -7,6 +7,7 @@ import (
 
 	"go.opentelemetry.io/otel"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/observe/metrics"
 	"github.com/contrailmq/contrail/broker/protocol/external"
 	"github.com/contrailmq/contrail/broker/protocol/grpcapi"
@@ -31,11 +32,11 @@ func (n *node) startGRPC() error {
 	}
 	s, err := grpcapi.Start(grpcapi.Options{
 		Listen: listen, TLS: n.clientPortTLS(n.conf.GRPC.TLS, "h2"), PeerTLS: n.verifiedPeerTLS(),
-		Key: keys.Primary, SecondaryKey: keys.Secondary, Members: n.grpcMembers, MissingRoutes: n.missingRoutes,
+		Key: keys.Primary, SecondaryKey: keys.Secondary, Members: n.groups.GRPCMembers, MissingRoutes: n.missingRoutes,
 		MaxDelay: time.Duration(n.conf.Timers.MaxDelay), MaxRetryDelay: time.Duration(n.conf.Timers.MaxRetryDelay),
 		Reflection: n.conf.GRPC.Reflection, Log: n.log, Meters: otel.GetMeterProvider(), Own: advertise,
-		Others: n.grpcOthers, Front: front, TLSOnly: n.conf.GRPC.TLS == config.TLSEnforcing, Guard: n.guard,
-		Audit: n.auditRecorder(), Memory: n.memory, Standby: n.site.PeerGRPC, Reach: &n.reach, Nodes: n.peers.has,
+		Others: n.groups.GRPCOthers, Front: front, TLSOnly: n.conf.GRPC.TLS == config.TLSEnforcing, Guard: n.guard,
+		Audit: n.auditRecorder(), Memory: n.memory, Standby: n.site.PeerGRPC, Reach: &n.reach, Nodes: n.hosts.Has,
 		TopicMissing: n.topicMissing, Guide: n.guide,
 		External: func(a external.Addr) string { return n.conf.External.SharedAddress(a.AddrPort, a.Broker) },
 		Dialed:   !n.conf.Replication.On() && n.conf.GRPC.Advertise == "",
@@ -47,30 +48,18 @@ func (n *node) startGRPC() error {
 	if err != nil {
 		return fmt.Errorf("%w (grpc.listen)", err)
 	}
-	n.onStop(s.Shutdown)
+	n.stops.Add(s.Shutdown)
 	n.log.Info("gRPC server listening", "address", s.Addr(), "clientsDial", cmp.Or(front, advertise), "tls", n.conf.GRPC.TLS,
 		"certificate", cmp.Or(n.conf.GRPC.Cert, "self-signed, generated at startup"))
 	n.grpc = s
 	return nil
 }
 
-// grpcMembers returns the replicas whose ports are open.
-func (n *node) grpcMembers() []*grpcapi.Member {
-	all := n.brokers.all()
-	members := make([]*grpcapi.Member, 0, len(all))
-	for _, b := range all {
-		if m := b.grpc.Load(); m != nil {
-			members = append(members, m)
-		}
-	}
-	return members
-}
-
 // grpcMember returns the gRPC server's view of a replica.
-func (n *node) grpcMember(b *broker, rejected func(remoting.Rejection)) *grpcapi.Member {
+func (n *node) grpcMember(b *groups.Replica, rejected func(remoting.Rejection)) *grpcapi.Member {
 	return &grpcapi.Member{
-		Name: b.name, Service: b.svc, Clients: b.remoting.Load().Clients(), Flush: b.journal.Flush, Leader: n.grpcLeader(b),
-		Copied: b.copiedCatalog,
+		Name: b.Name, Service: b.Svc, Clients: b.Remoting.Load().Clients(), Flush: b.Journal.Flush, Leader: n.grpcLeader(b),
+		Copied: b.CopiedCatalog,
 		OnReject: func(c *service.Client, a grpcapi.CallInfo, err *service.Error) {
 			rejected(remoting.Rejection{Request: err.Code, Code: err.Code, Stops: stopsOf(a), Repeat: a.Repeat,
 				Denial: a.Call == grpcapi.CallAccessControl,
@@ -90,25 +79,15 @@ func stopsOf(a grpcapi.CallInfo) remoting.Stops {
 	return remoting.StopsNothing
 }
 
-// grpcOthers returns the gRPC addresses of the other nodes.
-func (n *node) grpcOthers() (all []string) {
-	for _, k := range n.conf.Replication.Nodes {
-		if k.ID != n.conf.Replication.ID && k.GRPC != "" {
-			all = append(all, k.GRPC)
-		}
-	}
-	return all
-}
-
 // grpcLeader returns a function that looks up the gRPC address of the leader of b's group.
-func (n *node) grpcLeader(b *broker) func() (string, bool) {
+func (n *node) grpcLeader(b *groups.Replica) func() (string, bool) {
 	r := &n.conf.Replication
 	if !r.On() {
 		_, own := n.conf.GRPCAddresses()
 		return func() (string, bool) { return own, own != "" }
 	}
 	return func() (string, bool) {
-		k := r.Node(n.leader(b))
+		k := r.Node(n.groups.Leader(b))
 		if k == nil {
 			return "", false
 		}

@@ -2,12 +2,13 @@ package node
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/health"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/health"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -18,10 +19,10 @@ const retentionGrace = 15 * time.Second
 // Cluster implements remoting.Cluster.
 func (n *node) Cluster() inspect.Cluster {
 	c, now := n.clusterTopology(), time.Now()
-	if !n.started.Load() {
+	if !n.groups.Started.Load() {
 		return c
 	}
-	c.Health = &inspect.ClusterHealth{Nodes: n.nodeHealth(now), Site: n.site.Status()}
+	c.Health = &inspect.ClusterHealth{Nodes: n.reports.Nodes(now), Site: n.site.Status()}
 	c.Health.Retention, _ = n.retention.Stored() // followRetention logs the error
 	var alerts *engine.View
 	if a := n.consoleAlerts(); a != nil {
@@ -31,58 +32,18 @@ func (n *node) Cluster() inspect.Cluster {
 	return c
 }
 
-// nodeHealth returns what this node knows about each node.
-func (n *node) nodeHealth(now time.Time) (all []inspect.NodeHealth) {
-	r := &n.conf.Replication
-	own := inspect.NodeHealth{ID: 1, Name: n.conf.Node, Reachable: true, Version: fullVersion(),
-		ReportedAt: now.UnixMilli(), Status: n.ownStatus()}
-	if n.members == nil {
-		return []inspect.NodeHealth{own}
-	}
-	for _, id := range r.IDs() {
-		node := own
-		if id != r.ID {
-			node = n.flow.healthOf(id, now)
-			link := n.members.link(id)
-			node.Reachable = link.Connected
-			if !node.Reachable {
-				node.Version, node.Status = "", nil // its last report says nothing about its present state
-			} else if reconnected := link.Connects > 1; reconnected && node.ReportedAt < link.Since.UnixMilli() {
-				node.Status, node.Outdated = nil, false // the report may be from before a restart
-			}
-		}
-		node.ID, node.Name = id, r.NodeName(id)
-		all = append(all, node)
-	}
-	return all
-}
-
-// healthOf returns what another node has reported. The status is left out once the report is older than reportMaxAge.
-func (f *flow) healthOf(node uint64, now time.Time) inspect.NodeHealth {
-	h := inspect.NodeHealth{Version: f.versionOf(node, now)}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if reported, ok := f.versions[node]; ok {
-		h.ReportedAt, h.Outdated = reported.at.UnixMilli(), reported.outdated
-		if now.Sub(reported.at) <= reportMaxAge {
-			h.Status = reported.status
-		}
-	}
-	return h
-}
-
 // ownStatus returns this node's status, or nil while the node is starting.
 func (n *node) ownStatus() *inspect.NodeStatus {
-	if !n.started.Load() {
+	if !n.groups.Started.Load() {
 		return nil
 	}
-	in := n.consoleBroker().InspectNode()
+	in := n.view.InspectNode()
 	s := &inspect.NodeStatus{StartedAt: in.StartedAt, DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
 		LogBytes: in.LogBytes, LogSince: in.LogSince, Stopped: in.Stopped, StoreFailure: in.StoreFailure,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly, DeletionWait: in.DeletionWait,
 		Certificates: n.certificates(), Backups: n.backups.get(), Retention: n.retention.Status(), Keys: n.keyStatus(),
 		StoppingSince: n.life.stopping.Load(), SettlesIn: max(0, time.Until(n.life.settles).Milliseconds())}
-	n.describeDisk(s)
+	n.groups.DescribeDisk(s)
 	usable := n.takesExternalClients()
 	for _, g := range in.Groups {
 		if g.Leader != 0 && usable {
@@ -131,3 +92,10 @@ func (n *node) unready() string {
 func (n *node) takesExternalClients() bool {
 	return n.gateway.Load() != nil && n.unready() == ""
 }
+
+// fullVersion returns the version as "contrail --version" prints it. It includes the revision, because
+// nodes may run different builds of one version.
+func fullVersion() string { return strings.TrimSuffix(Version+" "+Revision, " unknown") }
+
+// Flow implements remoting.Cluster.
+func (n *node) Flow() inspect.NodeFlow { return n.reports.Own() }

@@ -22,9 +22,9 @@ import (
 	ch "github.com/ClickHouse/clickhouse-go/v2"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
@@ -51,7 +51,7 @@ func newIDFixture(t *testing.T) *idFixture {
 		c.Trail.Engine = fmt.Sprintf("clickhouse://%s/%s", proxy.Listener.Addr(), server.Auth.Database)
 		c.Access.Mode, c.Remoting.Listen, c.Remoting.VIP = "enforce", testenv.FreeAddr(t), false
 	})
-	secret, err := os.ReadFile(filepath.Join(n.conf.Dir, cluster.AdminSecret))
+	secret, err := os.ReadFile(filepath.Join(n.conf.Dir, meta.AdminSecret))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func newIDFixture(t *testing.T) *idFixture {
 		console: "http://" + n.conf.Console.Listen, secrets: map[string]string{"admin": strings.TrimSpace(string(secret))}}}
 	f.administer("", `/definitions/apply {"mode":"create","groups":[{"name":"billing"}],"topics":[{"name":"orders","queues":1,"type":"MIXED"},
 		{"name":"payments","queues":1},{"name":"views","queues":1},{"name":"notes","queues":1}]}`)
-	f.client = dialClient(t, n.metaBroker().store.String(), wire.Credentials{AccessKey: "admin", SecretKey: f.secrets["admin"]}, "orders")
+	f.client = dialClient(t, n.groups.Meta().Store.String(), wire.Credentials{AccessKey: "admin", SecretKey: f.secrets["admin"]}, "orders")
 	f.consumers = []*remotingClient{f.client}
 	f.client.join("biller", "billing", "orders")
 	orders := []string{`{"orderSn":"SO-DEAD-1","userId":7}`, `{"orderSn":` + longOrder + `,"userId":8}`, `{"orderSn":1042,"userId":9}`,

@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
@@ -29,7 +29,7 @@ const (
 // keyState describes a node's keys and the secrets that they encrypt.
 type keyState struct {
 	primary, secondary string // fingerprints
-	secrets            cluster.Secrets
+	secrets            meta.Secrets
 }
 
 // rootKeys returns the configured keys of a cluster's node, or the keys in a single node's data directory. A single
@@ -91,7 +91,7 @@ func (n *node) followKeys(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		secrets.Users = &cluster.Users{Guard: guard, Conf: &n.conf, Log: n.log, Meta: n.meta}
+		secrets.Users = n.newUsers(guard)
 		secrets.Users.Open.Store(true)
 	}
 	last := ""
@@ -101,34 +101,12 @@ func (n *node) followKeys(ctx context.Context) error {
 			n.log.Warn("cannot re-encrypt the stored secrets yet; will retry", "err", err)
 		}
 	})
-	n.onStop(func(context.Context) error { stop(); return nil })
+	n.stops.AddFunc(stop)
 	return nil
 }
 
 func (n *node) keyStatus() inspect.NodeKeys {
 	counts := n.keys.secrets.Count()
 	return inspect.NodeKeys{Primary: n.keys.primary, Secondary: n.keys.secondary, SecondarySecrets: counts.Secondary,
-		UnreadableSecrets: counts.Unreadable, StaleAdminSecret: n.adminSecretIsStale()}
-}
-
-// adminSecretIsStale reports whether access.secretFile holds a secret that access.admin does not have. It ignores a
-// file that is missing or is a pipe.
-func (n *node) adminSecretIsStale() bool {
-	a := &n.conf.Access
-	if n.guard == nil {
-		return false
-	}
-	path := a.SecretFile
-	if path == "" {
-		path = filepath.Join(n.conf.Dir, cluster.AdminSecret)
-	}
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return false
-	}
-	secret, err := config.ReadSecret(path)
-	if _, enabled := n.guard.Account(a.Admin); err != nil || !enabled {
-		return false
-	}
-	_, denied := n.guard.Check(a.Admin, secret)
-	return denied != nil
+		UnreadableSecrets: counts.Unreadable, StaleAdminSecret: n.users.AdminSecretIsStale()}
 }

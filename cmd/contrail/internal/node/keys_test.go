@@ -14,11 +14,11 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/messages"
 	"github.com/contrailmq/contrail/ui/api"
@@ -227,7 +227,7 @@ func TestRotationOnASingleNode(t *testing.T) {
 	c := singleNode(t)
 	c.Access.Mode = "enforce"
 	stop := runNode(t, c)
-	secret, err := config.ReadSecret(filepath.Join(c.Dir, cluster.AdminSecret))
+	secret, err := config.ReadSecret(filepath.Join(c.Dir, meta.AdminSecret))
 	if err != nil {
 		t.Fatal(err)
 	}

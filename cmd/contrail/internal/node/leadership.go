@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
@@ -27,37 +28,37 @@ func (n *node) startBalancer() {
 			return
 		}
 		n.recordReachability(silent)
-		for _, b := range n.brokers.all() {
-			st := b.svc.Shard().Status()
+		for _, b := range n.groups.All() {
+			st := b.Svc.Shard().Status()
 			if !st.Leads {
-				delete(since, b.name)
+				delete(since, b.Name)
 				continue
 			}
-			if since[b.name] == nil {
-				since[b.name] = &cluster.TransferBackoff{}
+			if since[b.Name] == nil {
+				since[b.Name] = &cluster.TransferBackoff{}
 			}
 			want, settled := n.nextLeader(b, &st)
-			if since[b.name].Due(now, settled, want != 0) {
-				n.log.Info("transferring leadership", "broker", b.name, "to", want)
-				b.svc.Shard().Transfer(want)
+			if since[b.Name].Due(now, settled, want != 0) {
+				n.log.Info("transferring leadership", "broker", b.Name, "to", want)
+				b.Svc.Shard().Transfer(want)
 			}
 		}
 	})
-	n.onStop(func(context.Context) error { stop(); return nil })
+	n.stops.AddFunc(stop)
 }
 
 // nextLeader returns the node that should and can take over a group from this one, or 0, and for how long it must have
 // been able to.
-func (n *node) nextLeader(b *broker, st *shard.Status) (id uint64, settled time.Duration) {
+func (n *node) nextLeader(b *groups.Replica, st *shard.Status) (id uint64, settled time.Duration) {
 	usable := func(id uint64) bool { return st.CanLead(id) && n.usableIn(id) == 0 }
 	if n.life.isStopping() {
 		return n.successor(b, st), 0
 	}
 	if n.drained() { // any usable node is better than this one
 		others := slices.DeleteFunc(slices.Clone(st.Members.Voters), func(id uint64) bool { return !usable(id) })
-		return n.leaderFor(b.name, others), 0
+		return n.leaderFor(b.Name, others), 0
 	}
-	if want := n.leaderFor(b.name, st.Members.Voters); usable(want) {
+	if want := n.leaderFor(b.Name, st.Members.Voters); usable(want) {
 		return want, cluster.SettledFor
 	}
 	return 0, 0
@@ -65,7 +66,7 @@ func (n *node) nextLeader(b *broker, st *shard.Status) (id uint64, settled time.
 
 // usableIn returns the time until routes may send clients to another node.
 func (n *node) usableIn(id uint64) time.Duration {
-	switch h := n.flow.healthOf(id, time.Now()); {
+	switch h := n.reports.HealthOf(id, time.Now()); {
 	case h.Status != nil && h.Status.StoppingSince != 0:
 		return never
 	case h.Status == nil && !h.Outdated: // it is still starting
@@ -78,10 +79,10 @@ func (n *node) usableIn(id uint64) time.Duration {
 }
 
 // successor returns the node that takes over a group when this one stops, or 0.
-func (n *node) successor(b *broker, st *shard.Status) uint64 {
-	candidates := slices.DeleteFunc(n.successors(b.name, st.ID, st.Members.Voters), func(id uint64) bool { return n.usableIn(id) == never })
+func (n *node) successor(b *groups.Replica, st *shard.Status) uint64 {
+	candidates := slices.DeleteFunc(n.successors(b.Name, st.ID, st.Members.Voters), func(id uint64) bool { return n.usableIn(id) == never })
 	slices.SortStableFunc(candidates, func(a, b uint64) int { return cmp.Compare(n.usableIn(a), n.usableIn(b)) })
-	return cluster.Successor(n.topology(), st, candidates)
+	return cluster.Successor(n.groups.Topology(), st, candidates)
 }
 
 // transferLeadership tries to move the leadership of all groups to other nodes before shutdown, so that no request
@@ -92,11 +93,11 @@ func (n *node) transferLeadership(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
-	var moving []*broker
-	for _, b := range n.brokers.all() {
-		st := b.svc.Shard().Status()
+	var moving []*groups.Replica
+	for _, b := range n.groups.All() {
+		st := b.Svc.Shard().Status()
 		if to := n.successor(b, &st); to != 0 {
-			b.svc.Shard().Transfer(to)
+			b.Svc.Shard().Transfer(to)
 			moving = append(moving, b)
 		}
 	}
@@ -105,6 +106,6 @@ func (n *node) transferLeadership(ctx context.Context) {
 	}
 }
 
-func leadsAny(replicas []*broker) bool {
-	return slices.ContainsFunc(replicas, func(b *broker) bool { return b.svc.Leads() })
+func leadsAny(replicas []*groups.Replica) bool {
+	return slices.ContainsFunc(replicas, func(b *groups.Replica) bool { return b.Svc.Leads() })
 }

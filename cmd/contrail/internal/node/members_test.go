@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
@@ -43,11 +44,11 @@ func TestSuccessorAvoidsDrainedNode(t *testing.T) {
 func TestSuccessorsAreSpread(t *testing.T) {
 	n := &node{}
 	for _, name := range []string{"broker-a", "broker-b", "broker-c", "broker-d"} {
-		n.brokers.add(&broker{name: name})
+		n.groups.Add(&groups.Replica{Name: name})
 	}
 	got := map[uint64]int{}
-	for _, b := range n.brokers.all() {
-		got[n.successors(b.name, 2, []uint64{3, 1, 2})[0]]++
+	for _, b := range n.groups.All() {
+		got[n.successors(b.Name, 2, []uint64{3, 1, 2})[0]]++
 	}
 	if got[1] != 2 || got[3] != 2 {
 		t.Errorf("got groups by node %v, want 2 each on nodes 1 and 3", got)

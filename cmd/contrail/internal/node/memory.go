@@ -29,7 +29,7 @@ func (n *node) divideMemory() {
 // trailBlockBytes returns the size at which a shipper writes its block. Each broker group has a shipper for each
 // replica of the trail.
 func (n *node) trailBlockBytes() int {
-	shippers := max(len(n.brokers.all())*len(n.conf.TrailNodes()), 1)
+	shippers := max(len(n.groups.All())*len(n.conf.TrailNodes()), 1)
 	return min(max(int(n.budget.Broker)/100*trailBlocksPercent/shippers, minTrailBlock), maxTrailBlock)
 }
 

@@ -6,11 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/cluster/peer"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/operations/migrate"
 	"github.com/contrailmq/contrail/broker/protocol/registrar"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
 )
 
 // announceInterval bounds the time until Apache's name servers hear of a new leader.
@@ -19,20 +20,20 @@ const announceInterval = 100 * time.Millisecond
 const rejectionsTimeout = time.Second
 
 func (n *node) migration() *migrate.Engine {
-	meta := n.metaBroker()
-	return &migrate.Engine{Registry: &n.objects, Own: admin.Client{Addr: n.ownAddr(), By: migrate.Actor},
-		Cluster: n.conf.Cluster, NameServers: n.conf.ClientNameServers(meta.store), Guard: n.guard, Rejections: n.clusterRejections,
-		Leads: func() bool { return n.started.Load() && meta.svc.Leads() }, Log: n.log}
+	meta := n.groups.Meta()
+	return &migrate.Engine{Registry: &n.objects, Own: admin.Client{Addr: n.groups.OwnAddr(), By: migrate.Actor},
+		Cluster: n.conf.Cluster, NameServers: n.conf.ClientNameServers(meta.Store), Guard: n.guard, Rejections: n.clusterRejections,
+		Leads: func() bool { return n.groups.Started.Load() && meta.Svc.Leads() }, Log: n.log}
 }
 
 // clusterRejections implements migrate.Engine.Rejections.
 func (n *node) clusterRejections() (all migrate.Rejections, unknown []string) {
-	meta, others := n.metaBroker(), n.otherNodes()
+	meta, others := n.groups.Meta(), n.groups.Others()
 	reports := make([]migrate.Rejections, len(others))
 	var requests sync.WaitGroup
 	for i, p := range others {
 		requests.Go(func() {
-			reports[i], _ = rejectionsCall.Pooled(&meta.reads.pool, p.Brokers[meta.name], rejectionsTimeout, peer.None{}) // a nil report counts as unknown
+			reports[i], _ = rejectionsCall.Pooled(&meta.Pool, p.Brokers[meta.Name], rejectionsTimeout, peer.None{}) // a nil report counts as unknown
 		})
 	}
 	all = n.rejectedSends.Recent()
@@ -48,21 +49,21 @@ func (n *node) clusterRejections() (all migrate.Rejections, unknown []string) {
 
 // followMigration registers a replica with Apache's name servers during a migration, in the role that it has in reg. For
 // the meta group, it also runs the migration's steps. Set the result to true after each change of a topic.
-func (n *node) followMigration(b *broker, reg *registrar.Registrar) *atomic.Bool {
+func (n *node) followMigration(b *groups.Replica, reg *registrar.Registrar) *atomic.Bool {
 	changed := new(atomic.Bool)
-	a := &migrate.Announcer{Registry: &n.objects, Catalog: b.svc.Admin, Member: reg.Member, Left: reg.Refresh, Log: n.log}
+	a := &migrate.Announcer{Registry: &n.objects, Catalog: b.Svc.Admin, Member: reg.Member, Left: reg.Refresh, Log: n.log}
 	stop := rpc.Repeat(announceInterval, func(time.Time) {
 		n.rejectedSends.Follow(n.objects.Current())
 		a.Update(changed.Swap(false))
 	})
-	b.onStop(func(context.Context) error { stop(); a.Close(); return nil })
-	if b != n.metaBroker() {
+	b.Stops.Add(func(context.Context) error { stop(); a.Close(); return nil })
+	if b != n.groups.Meta() {
 		return changed
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	engine, done := n.migration(), make(chan struct{})
 	go func() { defer close(done); engine.Run(ctx) }()
-	b.onStop(func(context.Context) error {
+	b.Stops.Add(func(context.Context) error {
 		cancel()
 		select {
 		case <-done:

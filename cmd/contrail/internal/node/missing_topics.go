@@ -66,12 +66,12 @@ func (n *node) startWatchingLookups(ctx context.Context) {
 			case <-time.After(missingInterval):
 			}
 			n.logMissingTopics()
-			if n.conf.Is(config.RoleConsole) && n.started.Load() {
+			if n.conf.Is(config.RoleConsole) && n.groups.Started.Load() {
 				n.missing.findings.Store(new(n.findMissingTopics()))
 			}
 		}
 	})
-	n.onStop(func(context.Context) error { cancel(); running.Wait(); return nil })
+	n.stops.Add(func(context.Context) error { cancel(); running.Wait(); return nil })
 }
 
 // logMissingTopics logs each overdue topic once for as long as this node remembers it.
@@ -101,12 +101,12 @@ func (n *node) logMissingTopics() {
 // allMissingTopics asks all nodes for their failed lookups. It also returns the nodes that did not respond, and whether any node's list
 // is full.
 func (n *node) allMissingTopics() (topics []missing.Topic, silent []string, full bool) {
-	others, request := n.otherNodes(), []rpc.Field{{Name: "missingTopics", Value: "true"}}
+	others, request := n.groups.Others(), []rpc.Field{{Name: "missingTopics", Value: "true"}}
 	reports := make([]missing.Report, len(others), len(others)+1)
 	var requests sync.WaitGroup
 	for i, p := range others {
 		requests.Go(func() {
-			reports[i], _ = missingTopicsCall.Once(p.Brokers[n.metaBroker().name], reachTimeout, request) // see silent
+			reports[i], _ = missingTopicsCall.Once(p.Brokers[n.groups.Meta().Name], reachTimeout, request) // see silent
 		})
 	}
 	own := n.ownMissingTopics()

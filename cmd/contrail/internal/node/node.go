@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -17,6 +18,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/contrailmq/contrail/broker/base/memory"
+	"github.com/contrailmq/contrail/broker/base/stops"
+	"github.com/contrailmq/contrail/broker/cluster/controls"
+	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
+	"github.com/contrailmq/contrail/broker/cluster/reports"
+	"github.com/contrailmq/contrail/broker/cluster/retention"
+	"github.com/contrailmq/contrail/broker/cluster/view"
 	"github.com/contrailmq/contrail/broker/observe/metrics"
 	"github.com/contrailmq/contrail/broker/observe/reach"
 	"github.com/contrailmq/contrail/broker/operations/admin"
@@ -27,10 +35,10 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
 	"github.com/contrailmq/contrail/broker/protocol/wrongport"
-	"github.com/contrailmq/contrail/broker/service/control"
+	"github.com/contrailmq/contrail/broker/replica/identity"
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/diagnostics/reported"
@@ -47,54 +55,53 @@ const shutdownTimeout = 10 * time.Second
 
 // node holds the components of a server process. They stop in reverse start order.
 type node struct {
-	conf          config.Config
-	budget        config.MemoryBudget
-	memory        *memory.Limits
-	peers         *peers
-	log           *slog.Logger
-	names         *namesrv.Server
-	brokers       brokerList
-	gateway       atomic.Pointer[remoting.Gateway] // nil without an external listener
-	reach         reach.Tracker
-	missing       missingTopics
-	guide         *wrongport.Guide
-	rejectedSends migrate.RejectionLog
-	members       *members // nil on a single node
-	latency       metrics.RPCLatency
-	trail         *replicas.Set
-	idKey         *idindex.Key // nil unless business IDs are indexed
-	layouts       *bodies.Layouts
-	reported      *reported.Notes // nil without a trail
-	trailBackup   replicas.BackupSource
-	registry      *prometheus.Registry // metrics of the process's own telemetry
-	stops         []func(context.Context) error
-	topo          cluster.TopologyStore     // cluster topology
-	metaLed       atomic.Pointer[time.Time] // when the meta group last had a leader
-	objects       cluster.Registry          // alert rules, receivers and descriptions
-	audit         *cluster.Audit            // nil without the broker role
-	guard         *access.Guard             // nil if access control is off
-	users         *cluster.Users            // nil without a guard
-	certs         map[string]*certs.Source  // by use; the map does not change after startTLS
-	hangups       chan os.Signal            // receives SIGHUP
-	tls           *tls.Config               // for the remoting ports; nil if TLS is disabled
-	flow          flow
-	controls      control.Controls // pauses, rate limits and quotas
-	diagnosis     diagnosis
-	applications  applications.Tracker
-	leaders       leaderReports
-	backups       backupStatus
-	alerts        atomic.Pointer[alertSource] // nil until alerting has started
-	linger        time.Duration               // how long the shipper buffers a block of trail rows; 0 means its default
-	consoleURL    string                      // console URL; empty without the console role
-	blocks        *tiered.Cache               // cache for offloaded segments; nil without log.store
+	conf             config.Config
+	budget           config.MemoryBudget
+	memory           *memory.Limits
+	log              *slog.Logger
+	stops            stops.List
+	groups           groups.Set
+	hosts            *groups.Hosts
+	view             *view.Broker
+	reports          reports.Exchange
+	controls         controls.Sharing
+	retention        retention.Setting
+	retentionChanges retention.Manager
+	identity         *identity.Identity           // nil on a single node
+	sharedTrail      atomic.Pointer[replicas.Set] // lets other nodes reach this node's trail engine
+	names            *namesrv.Server
+	gateway          atomic.Pointer[remoting.Gateway] // nil without an external listener
+	reach            reach.Tracker
+	missing          missingTopics
+	guide            *wrongport.Guide
+	rejectedSends    migrate.RejectionLog
+	latency          metrics.RPCLatency
+	trail            *replicas.Set
+	idKey            *idindex.Key // nil unless business IDs are indexed
+	layouts          *bodies.Layouts
+	reported         *reported.Notes // nil without a trail
+	trailBackup      replicas.BackupSource
+	registry         *prometheus.Registry     // metrics of the process's own telemetry
+	objects          meta.Registry            // alert rules, receivers and descriptions
+	audit            *meta.Audit              // nil without the broker role
+	guard            *access.Guard            // nil if access control is off
+	users            *meta.Users              // nil without a guard
+	certs            map[string]*certs.Source // by use; the map does not change after startTLS
+	hangups          chan os.Signal           // receives SIGHUP
+	tls              *tls.Config              // for the remoting ports; nil if TLS is disabled
+	diagnosis        diagnosis
+	applications     applications.Tracker
+	backups          backupStatus
+	alerts           atomic.Pointer[alertSource] // nil until alerting has started
+	linger           time.Duration               // how long the shipper buffers a block of trail rows; 0 means its default
+	consoleURL       string                      // console URL; empty without the console role
+	blocks           *tiered.Cache               // cache for offloaded segments; nil without log.store
 
 	site         *site.Agent             // nil without site settings
 	cancel       context.CancelCauseFunc // ends run
-	retention    cluster.Retention
-	consoleAddr  atomic.Pointer[string] // nil until the console listens
+	consoleAddr  atomic.Pointer[string]  // nil until the console listens
 	mapping      portMapping
 	keys         keyState
-	started      atomic.Bool // set once the broker role has started
 	provisioning atomic.Bool // set until definitionsFile has been applied
 	trailReports replicas.Reports
 	hadLog       bool // whether any broker group already had a log when the node started
@@ -106,7 +113,22 @@ type node struct {
 	flushTimeout time.Duration // limits the final trail flush at shutdown; 0 means its default
 }
 
-func (n *node) onStop(f func(context.Context) error) { n.stops = append(n.stops, f) }
+// newNode builds the parts that need no I/O.
+func newNode(c config.Config, log *slog.Logger) *node {
+	n := &node{conf: c, log: log}
+	n.groups = groups.Set{Layout: c.Layout(), Dir: c.Dir, SegmentBytes: int64(c.Log.SegmentBytes), Mapped: c.Remoting.Advertise != "", Log: log}
+	n.hosts = groups.NewHosts(n.groups.Nodes)
+	n.view = &view.Broker{Groups: &n.groups, GRPC: c.ClientGRPC(), External: n.externalStats}
+	n.reports = reports.Exchange{Groups: &n.groups, Version: fullVersion(), Format: min(shard.Format, cmp.Or(c.Log.MaxFormat, shard.Format)),
+		Status: n.ownStatus, Trail: &n.trailReports}
+	n.controls = controls.Sharing{Groups: &n.groups, Registry: &n.objects}
+	n.retention = retention.Setting{File: c.RetentionLimits(), IgnoreStored: c.Log.IgnoreStored, Tiered: c.Log.Store != "",
+		Check: c.CheckRetention, Registry: &n.objects}
+	n.retentionChanges = retention.Manager{Setting: &n.retention, Groups: &n.groups, Nodes: n.reports.Nodes}
+	n.layouts = bodies.NewLayouts(n.objects.Current)
+	n.diagnosis.readFlows = groups.Offer(&n.groups, "flows", n.diagnosis.serveFlows)
+	return n
+}
 
 // Serve runs a node until ctx is canceled, and returns once it has shut down. SIGHUP reloads its certificates.
 func Serve(ctx context.Context, c config.Config) error { return ServeUntil(ctx, c, nil) }
@@ -143,7 +165,8 @@ func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, liste
 	}
 	for {
 		running, cancel := context.WithCancelCause(ctx)
-		n := &node{conf: c, peers: peersOf(&c), log: log, hangups: hangups, cancel: cancel, life: lifecycle{terminate: terminate}}
+		n := newNode(c, log)
+		n.hangups, n.cancel, n.life.terminate = hangups, cancel, terminate
 		err := n.run(running, listening)
 		cancel(nil)
 		if ctx.Err() != nil || n.life.terminated() || !errors.Is(context.Cause(running), errRestart) {
@@ -171,10 +194,7 @@ func (n *node) run(ctx context.Context, listening func()) error {
 	}
 	stopping, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
-	for i := len(n.stops) - 1; i >= 0; i-- {
-		err = errors.Join(err, n.stops[i](stopping))
-	}
-	return err
+	return errors.Join(err, n.stops.Stop(stopping))
 }
 
 // awaitStop returns when the components should stop, and cancels ctx.
@@ -200,14 +220,12 @@ func (n *node) logReady() {
 	if n.site.Standby() {
 		n.log.Info("ready as a standby", "primary", n.conf.Site.Peer, "page", n.consoleURL, "data", n.conf.Dir)
 	} else if n.conf.Is(config.RoleBroker) {
-		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ClientNameServers(n.metaBroker().store),
+		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ClientNameServers(n.groups.Meta().Store),
 			"page", n.consoleURL, "data", n.conf.Dir)
 	}
 }
 
 func (n *node) start(ctx context.Context) error {
-	n.retention.Conf, n.retention.Registry = &n.conf, &n.objects
-	n.layouts = bodies.NewLayouts(n.objects.Current)
 	if n.conf.Is(config.RoleBroker) && n.conf.Replication.On() {
 		if err := n.conf.Replication.LoadKeys(); err != nil {
 			return err
@@ -255,8 +273,8 @@ func (n *node) start(ctx context.Context) error {
 
 // startServing starts the rest of the broker role, once the replicas are open.
 func (n *node) startServing(ctx context.Context) error {
-	n.followControls()
-	n.followIDRules(ctx)
+	n.stops.AddFunc(n.controls.Follow())
+	n.stops.AddFunc(n.controls.FollowIDRules(ctx))
 	n.startAudit()
 	if err := n.startGRPC(); err != nil {
 		return err
@@ -272,19 +290,19 @@ func (n *node) startServing(ctx context.Context) error {
 	n.followUsers(ctx)
 	n.startStatements(ctx)
 	n.followSharing()
-	n.followRetention()
+	n.stops.AddFunc(n.retentionChanges.Follow())
 	if err := n.followKeys(ctx); err != nil {
 		return err
 	}
 	n.life.settles = time.Now().Add(n.settleTime())
 	n.life.markRouted() // its own name server lists it as the leader until the real one has registered
-	n.started.Store(true)
-	n.pollReports()
+	n.groups.Started.Store(true)
+	n.stops.AddFunc(n.reports.Poll())
 	n.startDefinitions(ctx)
 	n.startApplications(ctx)
 	n.startDiagnosis(ctx)
 	n.startWatchingFlows(ctx)
-	n.followCatalogs()
+	n.stops.AddFunc(n.groups.FollowCatalogs())
 	n.startReplays(ctx)
 	if err := n.startExternal(); err != nil {
 		return err
@@ -299,10 +317,10 @@ func (n *node) startNameServer() error {
 	}
 	o := namesrv.Options{Listen: n.conf.NameServer.Listen, Log: n.log, AcceptBrokers: accept,
 		Guard: n.guard, Cluster: n.conf.Cluster, TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing,
-		Nodes: n.peers.has, OwnBroker: n.isOwnBroker, Audit: n.auditRecorder(), Memory: n.memory,
+		Nodes: n.hosts.Has, OwnBroker: n.groups.IsOwnAddr, Audit: n.auditRecorder(), Memory: n.memory,
 		Local: n.localBroker(), Reach: &n.reach, TopicMissing: n.topicMissing, Guide: n.guide, MissingRoutes: n.missingRoutes}
 	if n.conf.Log.CreateOnLookup {
-		o.BeforeRoute = n.createOnLookup
+		o.BeforeRoute = n.groups.CreateOnLookup
 	}
 	if n.site.Standby() {
 		o.Primary, o.Dial = n.site.PrimaryNameServers, admin.BrokerAt
@@ -311,7 +329,7 @@ func (n *node) startNameServer() error {
 	if n.names, err = namesrv.Start(o); err != nil {
 		return fmt.Errorf("%w (nameServer.listen)", err)
 	}
-	n.onStop(n.names.Shutdown)
+	n.stops.Add(n.names.Shutdown)
 	n.log.Info("name server listening", "address", n.names.Addr(), "acceptsBrokers", accept)
 	return nil
 }

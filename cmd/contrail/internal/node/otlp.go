@@ -68,7 +68,7 @@ func (n *node) startOTLP(ctx context.Context) error {
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	stopped := make(chan struct{})
 	go func() { r.Run(running, lastReportsTimeout); close(stopped) }()
-	n.onStop(func(ctx context.Context) error {
+	n.stops.Add(func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		_ = h.Shutdown(ctx) // a slow sender repeats its request
@@ -83,7 +83,7 @@ func (n *node) startOTLP(ctx context.Context) error {
 
 // otlpSenders returns the function that authenticates the receiver's requests, in the same ways as the API's.
 func (n *node) otlpSenders() func(*http.Request) (receiver.Sender, error) {
-	people := n.consoleAuthenticator()
+	people, users := n.consoleAuthenticator(), n.consoleUsers()
 	identify := server.Identifier(people, &n.objects, n.log)
 	return func(r *http.Request) (receiver.Sender, error) {
 		if r.TLS == nil && n.conf.GRPC.TLS == config.TLSEnforcing {
@@ -97,11 +97,11 @@ func (n *node) otlpSenders() func(*http.Request) (receiver.Sender, error) {
 			return receiver.Sender{}, &receiver.Rejection{Status: status, Text: err.Error()}
 		}
 		return receiver.Sender{Name: user, MayConsume: func(topic, group string) ([]string, bool) {
-			if ok := n.users.MayConsume(user, topic, group, from); !ok || group != "" {
+			if ok := users.MayConsume(user, topic, group, from); !ok || group != "" {
 				return nil, ok
 			}
-			t, _ := n.consoleBroker().InspectTopic(topic)
-			own := slices.DeleteFunc(slices.Clone(t.Groups), func(g string) bool { return !n.users.MayConsume(user, topic, g, from) })
+			t, _ := n.view.InspectTopic(topic)
+			own := slices.DeleteFunc(slices.Clone(t.Groups), func(g string) bool { return !users.MayConsume(user, topic, g, from) })
 			if len(own) == len(t.Groups) {
 				return nil, true
 			}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
@@ -17,7 +17,7 @@ func TestOTLPNeedsCredentialsAndTLS(t *testing.T) {
 	n, _ := startNode(t, func(c *config.Config) {
 		c.OTLP.Listen, c.Access.Mode, c.GRPC.TLS = addr, "enforce", config.TLSEnforcing
 	})
-	secret, err := config.ReadSecret(filepath.Join(n.conf.Dir, cluster.AdminSecret))
+	secret, err := config.ReadSecret(filepath.Join(n.conf.Dir, meta.AdminSecret))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"net"
 	"strconv"
 	"sync"
+
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 )
 
 // A portMapping is the address that a single node was configured to advertise after it started. It is not stored, because a
@@ -52,13 +54,13 @@ func (m *portMapping) interfacePort(configured uint16) uint16 {
 // advertiser implements remoting.Advertiser.
 type advertiser struct {
 	n *node
-	b *broker
+	b *groups.Replica
 }
 
-func (a advertiser) Advertised() string { return a.n.mapping.apply(a.b.advertised) }
+func (a advertiser) Advertised() string { return a.n.mapping.apply(a.b.Advertised) }
 
 func (a advertiser) Advertise(host string, port uint16) error {
-	n, reg := a.n, a.b.registrar.Load()
+	n, reg := a.n, a.b.Registrar.Load()
 	switch {
 	case n.conf.Replication.On():
 		return errors.New("only a single node can change its address at run time, because the nodes of a cluster dial it too; " +
@@ -74,6 +76,6 @@ func (a advertiser) Advertise(host string, port uint16) error {
 	defer n.mapping.changing.Unlock()
 	n.mapping.set(host, port)
 	reg.SetAddr(a.Advertised())
-	n.log.Info("broker address changed until the node stops", "broker", a.b.name, "clientsDial", a.Advertised())
+	n.log.Info("broker address changed until the node stops", "broker", a.b.Name, "clientsDial", a.Advertised())
 	return nil
 }

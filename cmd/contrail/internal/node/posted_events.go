@@ -11,11 +11,11 @@ func (n *node) eventPoster() func(trail.Event) {
 		return nil
 	}
 	return func(h trail.Event) {
-		notes := n.metaBroker().journal
+		notes := n.groups.Meta().Journal
 		e := journal.Event{AtMicros: h.AtMicros, Kind: h.Kind, Topic: h.Topic, Group: h.Group, Text: h.Text, Count: 1,
 			Detail: h.Detail}
 		notes.AddEvent(&e)
-		n.diagnosis.inbox.addEvent(&e)
+		n.diagnosis.inbox.Observe(&e)
 		notes.Flush() // before the API reports success
 	}
 }

@@ -7,14 +7,14 @@ import (
 
 // recordReachability records an event for each node that became unreachable or reachable again.
 func (n *node) recordReachability(w *cluster.Reachability) {
-	meta := n.metaBroker()
-	st := meta.svc.Shard().Status()
+	meta := n.groups.Meta()
+	st := meta.Svc.Shard().Status()
 	gone, back := w.Update(&st)
 	r := &n.conf.Replication
 	for _, id := range gone {
-		meta.record(journal.NewEvent(journal.NodeUnreachable, "node", r.NodeName(id)))
+		meta.Record(journal.NewEvent(journal.NodeUnreachable, "node", r.NodeName(id)))
 	}
 	for _, id := range back {
-		meta.record(journal.NewEvent(journal.NodeReachable, "node", r.NodeName(id)))
+		meta.Record(journal.NewEvent(journal.NodeReachable, "node", r.NodeName(id)))
 	}
 }

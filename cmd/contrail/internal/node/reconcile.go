@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/journal"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 )
 
 const (
@@ -24,15 +24,15 @@ const (
 
 // startReconciler reconciles this node with the cluster topology until the node stops.
 func (n *node) startReconciler(ctx context.Context) {
-	if n.members == nil {
+	if n.groups.Net == nil {
 		return
 	}
 	f := &reconciler{n: n, tried: map[string]time.Time{}}
 	n.applyRetirements(ctx)
 	f.startAll(ctx) // start the broker groups in the saved topology right away
-	n.topo.Started.Store(new(time.Now()))
+	n.groups.Topo.Started.Store(new(time.Now()))
 	stop := rpc.Repeat(reconcileInterval, func(now time.Time) { f.reconcile(ctx, now) })
-	n.onStop(func(context.Context) error { stop(); return nil })
+	n.stops.AddFunc(stop)
 }
 
 // reconciler is the state of the goroutine that startReconciler starts.
@@ -45,12 +45,12 @@ type reconciler struct {
 
 func (f *reconciler) reconcile(ctx context.Context, now time.Time) {
 	n := f.n
-	for _, b := range n.brokers.all() {
+	for _, b := range n.groups.All() {
 		p, err := topologyOf(b)
 		if err == nil {
 			f.adopt(p)
 		} else {
-			n.log.Warn("cannot apply the cluster topology", "broker", b.name, "err", err)
+			n.log.Warn("cannot apply the cluster topology", "broker", b.Name, "err", err)
 		}
 	}
 	f.fetchFromPeers(now)
@@ -58,14 +58,14 @@ func (f *reconciler) reconcile(ctx context.Context, now time.Time) {
 	n.thawAbandoned(ctx, now)
 	f.startAll(ctx)
 	f.replaceDrained(now)
-	if n.metaBroker().svc.Leads() {
+	if n.groups.Meta().Svc.Leads() {
 		f.finish(ctx)
 	}
 }
 
 // adopt puts p into effect if it is newer than this node's topology.
 func (f *reconciler) adopt(p topology.Topology) {
-	err := f.n.topo.Update(f.n.reservedDisk(), p)
+	err := f.n.groups.Topo.Update(f.n.groups.ReservedDisk(), p)
 	if err != nil && !f.unsaved {
 		f.n.log.Warn("cannot save the cluster topology; will retry", "err", err)
 	}
@@ -84,27 +84,27 @@ func (f *reconciler) fetchFromPeers(now time.Time) {
 		if p.ID == n.conf.Replication.ID {
 			continue
 		}
-		b, rejected := requestChange(p.Brokers[n.metaBroker().name], cluster.ChangeTimeout, inspect.ClusterChange{Kind: inspect.PlanOf})
+		b, rejected := requestChange(p.Brokers[n.groups.Meta().Name], meta.ChangeTimeout, inspect.ClusterChange{Kind: inspect.PlanOf})
 		if rejected != nil {
 			continue
 		}
 		if n.users != nil {
-			n.users.FetchRules(p.Brokers[n.metaBroker().name])
+			n.users.FetchRules(p.Brokers[n.groups.Meta().Name])
 		}
-		n.objects.Fetch(p.Brokers[n.metaBroker().name])
+		n.objects.Fetch(p.Brokers[n.groups.Meta().Name])
 		known, err := topology.Parse(b)
 		if err != nil {
 			n.log.Warn("cannot apply the cluster topology", "node", p.ID, "err", err)
 			continue
 		}
 		f.adopt(known)
-		n.topo.Fetched.Store(true)
+		n.groups.Topo.Fetched.Store(true)
 	}
 }
 
 // followsMetaGroup reports whether this node is a voter in the meta group and knows its leader.
 func (n *node) followsMetaGroup() bool {
-	st := n.metaBroker().svc.Shard().Status()
+	st := n.groups.Meta().Svc.Shard().Status()
 	return slices.Contains(st.Members.Voters, st.ID) && st.Lead != 0
 }
 
@@ -112,25 +112,25 @@ func (n *node) followsMetaGroup() bool {
 // retried by the next call.
 func (f *reconciler) startAll(ctx context.Context) {
 	n := f.n
-	for _, g := range n.topology().Groups {
-		if n.brokers.find(g.Name) != nil || ctx.Err() != nil {
+	for _, g := range n.groups.Topology().Groups {
+		if n.groups.Find(g.Name) != nil || ctx.Err() != nil {
 			continue
 		}
 		g, err := n.withOwnAddr(ctx, g)
 		if err == nil {
 			err = n.startAddedGroup(ctx, g)
 		}
-		old, failed := n.topo.Failed.Load(g.Name)
+		old, failed := n.groups.Topo.Failed.Load(g.Name)
 		if err == nil {
-			n.topo.Failed.Delete(g.Name)
+			n.groups.Topo.Failed.Delete(g.Name)
 			continue
 		}
-		n.topo.Failed.Store(g.Name, err.Error())
+		n.groups.Topo.Failed.Store(g.Name, err.Error())
 		if !failed || old != err.Error() {
 			n.log.Error("cannot start the replica of an added broker group; will retry", "broker", g.Name, "err", err)
 			failure := inspect.ChangeProgress{Subject: g.Name, State: inspect.Failed}
 			describe(&failure, journal.ReplicaNotStarted, "node", n.conf.Node, "error", err)
-			n.metaBroker().recordProgress(failure)
+			n.groups.Meta().RecordProgress(failure)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func (n *node) withOwnAddr(ctx context.Context, g topology.Group) (topology.Grou
 		g.Addrs = map[uint64]string{}
 	}
 	g.Addrs[id] = addr
-	ctx, cancel := context.WithTimeout(ctx, cluster.ChangeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, meta.ChangeTimeout)
 	defer cancel()
 	if rejected := n.applyOrForward(ctx,
 		inspect.ClusterChange{Kind: inspect.Address, Group: g.Name, Node: id,
@@ -167,45 +167,45 @@ func (n *node) startAddedGroup(ctx context.Context, g topology.Group) (err error
 	if err != nil {
 		return err
 	}
-	if err := checkAddrFree(b.advertised); err != nil { // before the log is recovered, which each retry would repeat
+	if err := checkAddrFree(b.Advertised); err != nil { // before the log is recovered, which each retry would repeat
 		return fmt.Errorf("%w; free the port, or repeat contrail cluster add-group with --address %d=HOST:PORT", err,
 			n.conf.Replication.ID)
 	}
 	defer func() {
 		if err != nil {
-			n.routeRaftMessages(n.brokers.all())
+			n.groups.RouteRaftMessages(n.groups.All())
 			stopping, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 			defer cancel()
-			_ = b.stop(stopping)
+			_ = b.Stops.Stop(stopping)
 		}
 	}()
 	if err := n.openMember(ctx, b, g.InitialMembers); err != nil {
 		return err
 	}
-	n.routeRaftMessages(append(slices.Clone(n.brokers.all()), b))
+	n.groups.RouteRaftMessages(append(slices.Clone(n.groups.All()), b))
 	if err := n.startRemoting(b); err != nil {
 		return err
 	}
-	b.register()
-	n.brokers.add(b, n.topology().Groups...)
+	b.Register()
+	n.groups.Add(b, n.groups.Topology().Groups...)
 	if n.trail != nil {
 		n.trail.Ship(n.trailSource(b))
 	}
 	started := inspect.ChangeProgress{Subject: g.Name, State: inspect.Running}
 	describe(&started, journal.ReplicaStarted, "node", n.conf.Node)
-	n.metaBroker().recordProgress(started)
+	n.groups.Meta().RecordProgress(started)
 	return nil
 }
 
 // replaceDrained replaces the replicas of drained nodes in the groups that this node leads. It keeps retrying, because
 // a leader change aborts a membership change.
 func (f *reconciler) replaceDrained(now time.Time) {
-	for _, b := range f.n.brokers.all() {
-		st := b.svc.Shard().Status()
-		if !st.Leads || now.Sub(f.tried[b.name]) < replaceRetryInterval {
+	for _, b := range f.n.groups.All() {
+		st := b.Svc.Shard().Status()
+		if !st.Leads || now.Sub(f.tried[b.Name]) < replaceRetryInterval {
 			continue
 		}
-		for node, d := range f.n.topology().Drained {
+		for node, d := range f.n.groups.Topology().Drained {
 			if d.By == 0 || !slices.Contains(st.Members.Voters, node) {
 				continue
 			}
@@ -214,15 +214,15 @@ func (f *reconciler) replaceDrained(now time.Time) {
 				add = 0
 			}
 			if node == st.ID { // a leader cannot remove itself
-				hasSuccessor := f.n.topology().Leader(st.Members.Voters, st.Members.Voters...) != 0
+				hasSuccessor := f.n.groups.Topology().Leader(st.Members.Voters, st.Members.Voters...) != 0
 				if hasSuccessor || add == 0 {
 					continue
 				}
 				remove = 0
 			}
-			f.tried[b.name] = now
-			if err := b.svc.Members.Change(add, remove); err != nil && err.Code != service.CodeSystemBusy {
-				f.n.log.Warn("cannot replace the replica of a drained node; will retry", "broker", b.name, "node", node,
+			f.tried[b.Name] = now
+			if err := b.Svc.Members.Change(add, remove); err != nil && err.Code != service.CodeSystemBusy {
+				f.n.log.Warn("cannot replace the replica of a drained node; will retry", "broker", b.Name, "node", node,
 					"by", d.By, "err", err)
 			}
 			break
@@ -234,7 +234,7 @@ func (f *reconciler) replaceDrained(now time.Time) {
 func (f *reconciler) finish(ctx context.Context) {
 	n := f.n
 	for _, c := range n.changes() {
-		p := n.topology()
+		p := n.groups.Topology()
 		if c.State != inspect.Done {
 			continue
 		}
@@ -252,11 +252,11 @@ func (f *reconciler) finish(ctx context.Context) {
 			}
 			done = func(p topology.Topology) topology.Topology { return p.DrainDone(id) }
 		}
-		ctx, cancel := context.WithTimeout(ctx, cluster.ChangeTimeout)
+		ctx, cancel := context.WithTimeout(ctx, meta.ChangeTimeout)
 		_, err := n.changeTopology(ctx, func(p topology.Topology) (topology.Topology, error) { return done(p), nil })
 		cancel()
 		if err == nil {
-			n.metaBroker().recordProgress(c)
+			n.groups.Meta().RecordProgress(c)
 		}
 		return // one per call; the next must start from the updated topology
 	}
@@ -264,9 +264,9 @@ func (f *reconciler) finish(ctx context.Context) {
 
 // changes returns the progress of the topology changes, as this node sees it.
 func (n *node) changes() []inspect.ChangeProgress {
-	p, out := n.topology(), []inspect.ChangeProgress{}
+	p, out := n.groups.Topology(), []inspect.ChangeProgress{}
 	for _, g := range p.Groups {
-		if _, failed := n.topo.Failed.Load(g.Name); failed || !g.Done {
+		if _, failed := n.groups.Topo.Failed.Load(g.Name); failed || !g.Done {
 			out = append(out, n.groupProgress(g))
 		}
 	}
@@ -287,14 +287,14 @@ func (n *node) changes() []inspect.ChangeProgress {
 
 func (n *node) groupProgress(g topology.Group) inspect.ChangeProgress {
 	c := inspect.ChangeProgress{Kind: inspect.AddGroup, Subject: g.Name, State: inspect.Running, Since: g.AddedAt}
-	if cause, failed := n.topo.Failed.Load(g.Name); failed {
+	if cause, failed := n.groups.Topo.Failed.Load(g.Name); failed {
 		c.State = inspect.Failed
 		describe(&c, journal.ReplicaNotStarted, "node", n.conf.Node, "error", cause)
 		return c
 	}
 	running, led := 0, false
-	if b := n.brokers.find(g.Name); b != nil {
-		state := n.groupState(b)
+	if b := n.groups.Find(g.Name); b != nil {
+		state := n.groups.State(b)
 		led = state.Leader != 0
 		for _, id := range g.InitialMembers {
 			replaced := !state.HasReplicaOn(id)
@@ -315,17 +315,17 @@ func (n *node) groupProgress(g topology.Group) inspect.ChangeProgress {
 func (n *node) drainProgress(id uint64, d topology.Drain) inspect.ChangeProgress {
 	c := inspect.ChangeProgress{Kind: inspect.DrainOf, Subject: strconv.FormatUint(id, 10), State: inspect.Running,
 		Since: d.Since}
-	all := n.brokers.all()
+	all := n.groups.All()
 	leads, leaderless, members := 0, 0, 0
 	for _, b := range all {
-		state := n.groupState(b)
+		state := n.groups.State(b)
 		switch state.Leader {
 		case id:
 			leads++
 		case 0: // the drained node could still be elected
 			leaderless++
 		}
-		leaving := !state.Elsewhere && slices.Contains(b.svc.Shard().Status().Members.Outgoing, id)
+		leaving := !state.Elsewhere && slices.Contains(b.Svc.Shard().Status().Members.Outgoing, id)
 		if d.By != 0 && (state.HasReplicaOn(id) || leaving) {
 			members++
 		}
@@ -347,14 +347,14 @@ func (n *node) drainProgress(id uint64, d topology.Drain) inspect.ChangeProgress
 // clusterTopology returns the nodes, the broker groups and the changes in progress.
 func (n *node) clusterTopology() inspect.Cluster {
 	c := inspect.Cluster{Nodes: []inspect.ClusterNode{}, Changes: []inspect.ChangeProgress{}, NodeVersion: fullVersion()}
-	c.Groups = n.consoleBroker().InspectNode().Groups
-	if n.members == nil {
+	c.Groups = n.view.InspectNode().Groups
+	if n.groups.Net == nil {
 		for i := range c.Groups[0].Members {
-			c.Groups[0].Members[i].Addr = n.mapping.apply(n.metaBroker().advertised)
+			c.Groups[0].Members[i].Addr = n.mapping.apply(n.groups.Meta().Advertised)
 		}
 		return c
 	}
-	p, r := n.topology(), &n.conf.Replication
+	p, r := n.groups.Topology(), &n.conf.Replication
 	c.Node, c.Version, c.Changes = r.ID, p.Version, n.changes()
 	for _, id := range r.IDs() {
 		d, drained := p.Drained[id]
@@ -363,8 +363,8 @@ func (n *node) clusterTopology() inspect.Cluster {
 		switch {
 		case id == r.ID:
 			node.Version = c.NodeVersion
-		case n.members.connected(id):
-			node.Version = n.flow.versionOf(id, time.Now())
+		case n.groups.Net.Connected(id):
+			node.Version = n.reports.VersionOf(id, time.Now())
 		}
 		for _, g := range c.Groups {
 			if g.Leader == id {

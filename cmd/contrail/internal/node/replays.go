@@ -20,13 +20,13 @@ func (n *node) startReplays(ctx context.Context) {
 		return
 	}
 	r := &replay.Runner{
-		Sources:  replay.Sources{Trail: n.trail.Read(trail.Everything), Broker: n.consoleBroker(), Deliver: n.deliverReplay},
-		Registry: &n.objects, Leads: func() bool { return n.metaBroker().svc.Leads() }, Log: n.log,
+		Sources:  replay.Sources{Trail: n.trail.Read(trail.Everything), Broker: n.view, Deliver: n.deliverReplay},
+		Registry: &n.objects, Leads: func() bool { return n.groups.Meta().Svc.Leads() }, Log: n.log,
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() { defer close(done); r.Run(ctx) }()
-	n.onStop(func(ctx context.Context) error {
+	n.stops.Add(func(ctx context.Context) error {
 		cancel()
 		select {
 		case <-done:
@@ -38,7 +38,7 @@ func (n *node) startReplays(ctx context.Context) {
 
 // deliverReplay is the replay.DeliverFunc of a node.
 func (n *node) deliverReplay(brokerGroup string, b *inspect.ReplayBatch) (outcomes []string, err error) {
-	tools := admin.Client{Addr: n.ownAddr()}
+	tools := admin.Client{Addr: n.groups.OwnAddr()}
 	groups, err := tools.Groups([]string{brokerGroup})
 	if err != nil {
 		return nil, err

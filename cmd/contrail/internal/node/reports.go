@@ -27,7 +27,7 @@ const (
 )
 
 // reports stores the reports of group checks, one per file, named by time and group.
-type reports struct {
+type checkReports struct {
 	mu  sync.Mutex
 	fs  vfs.FS
 	dir string
@@ -43,7 +43,7 @@ func groupHash(group string) string {
 }
 
 // Keep implements server.Reports.
-func (k *reports) Keep(r *groups.Report) (id string, err error) {
+func (k *checkReports) Keep(r *groups.Report) (id string, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err := k.fs.MkdirAll(k.dir); err != nil {
@@ -72,7 +72,7 @@ func (k *reports) Keep(r *groups.Report) (id string, err error) {
 }
 
 // prune deletes the oldest reports that exceed the group's limit or the total limit.
-func (k *reports) prune(all []string, group string) error {
+func (k *checkReports) prune(all []string, group string) error {
 	slices.Sort(all)
 	var own []string
 	for _, name := range all {
@@ -94,13 +94,13 @@ func (k *reports) prune(all []string, group string) error {
 	return nil
 }
 
-func (k *reports) names() ([]string, error) {
+func (k *checkReports) names() ([]string, error) {
 	all, err := k.fs.List(k.dir)
 	return slices.DeleteFunc(all, func(name string) bool { return !reportFile.MatchString(name) }), err
 }
 
 // OfGroup implements server.Reports.
-func (k *reports) OfGroup(group string) (list []groups.Report, err error) {
+func (k *checkReports) OfGroup(group string) (list []groups.Report, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err := k.fs.MkdirAll(k.dir); err != nil {
@@ -132,7 +132,7 @@ func (k *reports) OfGroup(group string) (list []groups.Report, err error) {
 }
 
 // Delete implements server.Reports.
-func (k *reports) Delete(group, id string) error {
+func (k *checkReports) Delete(group, id string) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	all, err := k.names()

@@ -11,7 +11,7 @@ import (
 )
 
 func TestReportStorage(t *testing.T) {
-	k := &reports{fs: vfs.OS{}, dir: t.TempDir() + "/checks"}
+	k := &checkReports{fs: vfs.OS{}, dir: t.TempDir() + "/checks"}
 	if all, err := k.OfGroup("billing"); err != nil || len(all) != 0 {
 		t.Fatalf("%v %v", all, err)
 	}
@@ -52,7 +52,7 @@ func TestReportStorage(t *testing.T) {
 
 // The total number of reports is limited too, and the oldest are deleted first.
 func TestOldestReportsArePruned(t *testing.T) {
-	k := &reports{fs: vfs.OS{}, dir: t.TempDir()}
+	k := &checkReports{fs: vfs.OS{}, dir: t.TempDir()}
 	for i := range int64(maxReports + 3) {
 		if _, err := k.Keep(&groups.Report{Group: fmt.Sprint("g", i), At: 1_790_000_000_000 + i}); err != nil {
 			t.Fatal(err)

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/messages"
 )
@@ -91,7 +91,7 @@ func TestRetentionChangeReachesEveryNode(t *testing.T) {
 	testenv.Await(t, "only the leader to confirm the stored limits", func() error {
 		var confirmed []uint64
 		for i := range confs {
-			if r := (&cluster.Registry{Log: slog.Default()}); r.Confirm(brokerAddr(&confs[i])) {
+			if r := (&meta.Registry{Log: slog.Default()}); r.Confirm(brokerAddr(&confs[i])) {
 				confirmed = append(confirmed, confs[i].Replication.ID)
 			}
 		}

@@ -1,10 +1,9 @@
 package node
 
 import (
-	"cmp"
-	"context"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
@@ -17,33 +16,33 @@ const routesWait = 15 * time.Second
 // incomplete route for 30 s.
 func (n *node) missingRoutes() string {
 	replicated := n.conf.Replication.On() && n.conf.Is(config.RoleBroker)
-	if !replicated || n.topo.Routed.Load() || n.site.Standby() {
+	if !replicated || n.groups.Topo.Routed.Load() || n.site.Standby() {
 		return ""
 	}
-	started := n.topo.Started.Load()
+	started := n.groups.Topo.Started.Load()
 	if started == nil {
 		return "this node is still opening its broker groups"
 	}
 	if missing := n.findMissingRoute(); missing != "" && time.Since(*started) < routesWait {
 		return missing
 	}
-	n.topo.Routed.Store(true)
+	n.groups.Topo.Routed.Store(true)
 	return ""
 }
 
 func (n *node) findMissingRoute() string {
-	if !n.hasVoter(n.metaBroker()) && !n.topo.Fetched.Load() {
+	if !n.groups.HasVoter(n.groups.Meta()) && !n.groups.Topo.Fetched.Load() {
 		return "this node has not learned the cluster's broker groups yet"
 	}
-	for _, g := range n.topology().Groups {
-		if _, failed := n.topo.Failed.Load(g.Name); g.Done && !failed && n.brokers.find(g.Name) == nil {
+	for _, g := range n.groups.Topology().Groups {
+		if _, failed := n.groups.Topo.Failed.Load(g.Name); g.Done && !failed && n.groups.Find(g.Name) == nil {
 			return "broker group " + g.Name + " is not in this node's routes yet"
 		}
 	}
-	for _, b := range n.brokers.all() {
-		g, added := n.topology().Group(b.name)
+	for _, b := range n.groups.All() {
+		g, added := n.groups.Topology().Group(b.Name)
 		if beingAdded := added && !g.Done; !beingAdded && !n.routes(b) {
-			return "broker group " + b.name + " is not in this node's routes yet"
+			return "broker group " + b.Name + " is not in this node's routes yet"
 		}
 	}
 	return ""
@@ -51,19 +50,12 @@ func (n *node) findMissingRoute() string {
 
 // routes reports whether b's group is in the routes of the topics through which clients create topics and send replies.
 // gRPC routes come from the catalog, and remoting routes from the name server.
-func (n *node) routes(b *broker) bool {
-	known := cmp.Or(b.copiedCatalog(), b.svc.Shard().Catalog())
+func (n *node) routes(b *groups.Replica) bool {
+	known := b.Catalog()
 	for _, topic := range []string{service.DefaultTopic, n.conf.Cluster, n.conf.Cluster + "_REPLY_TOPIC"} {
-		if _, ok := known.Topic(topic); !ok || n.names != nil && !n.names.Routes(topic, b.name) {
+		if _, ok := known.Topic(topic); !ok || n.names != nil && !n.names.Routes(topic, b.Name) {
 			return false
 		}
 	}
 	return true
-}
-
-// createOnLookup creates a topic for whose route a remoting client asks.
-func (n *node) createOnLookup(topic string) {
-	if n.started.Load() {
-		n.metaBroker().svc.Admin.CreateOnLookup(context.Background(), topic)
-	}
 }

@@ -21,7 +21,7 @@ const (
 // followSharing keeps the record up to date whenever this node leads the meta group. A period that is recorded late ends late.
 func (n *node) followSharing() {
 	stop := rpc.Repeat(sharingInterval, func(now time.Time) {
-		if !n.metaBroker().svc.Leads() {
+		if !n.groups.Meta().Svc.Leads() {
 			return
 		}
 		edit, due := n.objects.Current().UpdateSharing(now.UnixMilli(), n.site.Fenced())
@@ -34,7 +34,7 @@ func (n *node) followSharing() {
 			n.log.Warn("cannot record when other brokers could serve this cluster's clients; will retry", "err", err)
 		}
 	})
-	n.onStop(func(context.Context) error { stop(); return nil })
+	n.stops.AddFunc(stop)
 }
 
 func (n *node) elsewhere() []trail.Gap {

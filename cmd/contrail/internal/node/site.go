@@ -26,15 +26,16 @@ func (n *node) openSite(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.site, err = site.Open(ctx, site.Options{Conf: conf, Log: n.log, Replicas: n.siteReplicas, StateDisk: n.reservedDisk,
+	n.site, err = site.Open(ctx, site.Options{Conf: conf, Log: n.log, Replicas: n.groups.SiteReplicas, StateDisk: n.groups.ReservedDisk,
 		Restart: func(reason string) {
-			if n.site.Closed() != nil && n.started.Load() {
-				for _, r := range n.siteReplicas() {
+			if n.site.Closed() != nil && n.groups.Started.Load() {
+				for _, r := range n.groups.SiteReplicas() {
 					r.Fence()
 				}
 			}
 			n.cancel(fmt.Errorf("%w: %s", errRestart, reason))
 		}})
+	n.groups.Site = n.site
 	n.objects.Mirrored = n.site.Confirmed
 	return err
 }
@@ -60,27 +61,20 @@ func siteConfig(c *config.Config) (*site.Config, error) {
 	return s, nil
 }
 
-func (n *node) siteReplicas() (all []site.Replica) {
-	for _, b := range n.brokers.all() {
-		all = append(all, site.Replica{Name: b.name, Shard: b.svc.Shard()})
-	}
-	return all
-}
-
 func (n *node) startSite() {
 	if n.site.JustPromoted() {
-		n.metaBroker().record(journal.NewEvent(journal.SitePromoted, "node", n.conf.Node, "site", n.conf.Site.Name))
+		n.groups.Meta().Record(journal.NewEvent(journal.SitePromoted, "node", n.conf.Node, "site", n.conf.Site.Name))
 	}
 	if n.site != nil {
 		stop := n.site.Start()
-		n.onStop(func(context.Context) error { stop(); return nil })
+		n.stops.AddFunc(stop)
 	}
 }
 
 // startStandby starts what a standby's node needs besides its replicas. Nothing in it writes to a log or sends alerts.
 func (n *node) startStandby(ctx context.Context) error {
 	(&reconciler{n: n}).startAll(ctx)
-	for name, cause := range n.topo.Failed.Range {
+	for name, cause := range n.groups.Topo.Failed.Range {
 		return fmt.Errorf("broker group %v: %v", name, cause)
 	}
 	n.trailBackup.Serve(nil)
@@ -88,12 +82,12 @@ func (n *node) startStandby(ctx context.Context) error {
 	report.Coverage.Incomplete("coverage-standby")
 	n.diagnosis.report.Store(report)
 	n.followUsers(ctx)
-	n.followRetention()
+	n.stops.AddFunc(n.retentionChanges.Follow())
 	if err := n.followKeys(ctx); err != nil {
 		return err
 	}
-	n.started.Store(true)
-	n.pollReports()
+	n.groups.Started.Store(true)
+	n.stops.AddFunc(n.reports.Poll())
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
@@ -34,7 +35,7 @@ type lastStart struct {
 // has disappeared. Otherwise, or if that is unknown, it returns "". It must be called before recordStartChanges.
 func (n *node) journalState() string {
 	before, err := readStarted(filepath.Join(n.conf.Dir, startedFile))
-	lost := slices.ContainsFunc(n.brokers.all(), func(b *broker) bool { return b.journal != nil && !b.journal.Continued() })
+	lost := slices.ContainsFunc(n.groups.All(), func(b *groups.Replica) bool { return b.Journal != nil && !b.Journal.Continued() })
 	if err != nil || !n.hadLog || lost || before.Boot == "" || before.Boot != engine.BootID() {
 		return ""
 	}
@@ -51,7 +52,7 @@ func (n *node) recordStartChanges() {
 	}
 	before, err := readStarted(name)
 	if changed := now.describeChanges(&before); err == nil && changed != "" {
-		n.metaBroker().record(journal.NewEvent(journal.SettingsChanged, "node", n.conf.Node, "changes", changed))
+		n.groups.Meta().Record(journal.NewEvent(journal.SettingsChanged, "node", n.conf.Node, "changes", changed))
 	}
 	if err := statefile.Write(vfs.OS{}, name, now); err != nil {
 		n.log.Warn("cannot save the current settings; the next start may not report changes correctly", "file", name, "err", err)

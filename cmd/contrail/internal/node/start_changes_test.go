@@ -1,6 +1,8 @@
 package node
 
-import "testing"
+import (
+	"testing"
+)
 
 func TestDescribeChanges(t *testing.T) {
 	before := lastStart{Settings: map[string]string{"log.keepFor": "72h", "log.ack": "page-cache",

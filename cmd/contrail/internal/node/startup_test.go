@@ -6,9 +6,10 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/contrailmq/contrail/broker/base/memory"
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 // A node opens the ports of its broker groups one at a time, so it must handle requests while some are still closed.
@@ -22,8 +23,9 @@ func TestRequestsBeforePortsAreOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer svc.Close()
-	n := &node{log: slog.New(slog.DiscardHandler), memory: memory.NewLimits(1 << 30)}
-	n.brokers.add(&broker{name: "broker-a", svc: svc, store: store})
+	n := newNode(config.Default(), slog.New(slog.DiscardHandler))
+	n.divideMemory()
+	n.groups.Add(&groups.Replica{Name: "broker-a", Svc: svc, Store: store})
 	if c := n.Cluster(); len(c.Groups) != 1 || c.Groups[0].Name != "broker-a" {
 		t.Errorf("got cluster %+v, want one group named broker-a", c)
 	}

@@ -15,11 +15,11 @@ func (n *node) startStatements(ctx context.Context) {
 		return
 	}
 	r := &daily.Runner{Registry: &n.objects, Reconcile: n.statement, Log: n.log,
-		Leads: func() bool { return n.metaBroker().svc.Leads() }}
+		Leads: func() bool { return n.groups.Meta().Svc.Leads() }}
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() { defer close(done); r.Run(ctx) }()
-	n.onStop(func(ctx context.Context) error {
+	n.stops.Add(func(ctx context.Context) error {
 		cancel()
 		select {
 		case <-done:
@@ -31,7 +31,7 @@ func (n *node) startStatements(ctx context.Context) {
 
 // statement implements daily.Runner.Reconcile.
 func (n *node) statement(ctx context.Context, topic, group string, from, to int64) (*reconcile.Statement, error) {
-	b := &freshBroker{consoleBroker: n.consoleBroker()}
+	b := n.view.Fresh()
 	g, groupExists := b.InspectGroup(group)
 	t, topicExists := b.InspectTopic(topic)
 	if !topicExists || !groupExists {
@@ -39,7 +39,7 @@ func (n *node) statement(ctx context.Context, topic, group string, from, to int6
 	}
 	ctx = trail.Pin(ctx)
 	r, err := reconcile.Open(ctx, n.trail.Read(trail.Everything), reconcile.Query{Topic: topic, Group: g, FromMicros: from, ToMicros: to,
-		Ordered: t.FIFO(), Log: b.storedBetween, Omitted: n.omittedGroups()})
+		Ordered: t.FIFO(), Log: b.StoredBetween, Omitted: n.groups.Omitted()})
 	if err != nil {
 		return nil, err
 	}

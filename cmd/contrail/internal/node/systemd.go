@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
 const (
@@ -32,7 +34,7 @@ func (n *node) extendSystemdTimeout(status string) {
 // reportStarted tells systemd that the node has started. After a restart in a cluster, it first waits until this node no
 // longer makes it unsafe to stop another one, because "systemctl restart" returns on this report.
 func (n *node) reportStarted(ctx context.Context) {
-	if os.Getenv("NOTIFY_SOCKET") != "" && n.members != nil && n.hadLog && !n.site.Standby() {
+	if os.Getenv("NOTIFY_SOCKET") != "" && n.groups.Net != nil && n.hadLog && !n.site.Standby() {
 		n.awaitRejoin(ctx)
 		n.notifySystemd("STATUS=")
 	}
@@ -53,7 +55,7 @@ func (n *node) awaitRejoin(ctx context.Context) {
 			return
 		case behind != "":
 			n.extendSystemdTimeout("Serving, and waiting for the replica of " + behind + " to catch up")
-		case time.Now().Before(n.life.settles.Add(reportMaxAge)): // the other nodes learn it from the next report
+		case time.Now().Before(n.life.settles.Add(inspect.ReportMaxAge)): // the other nodes learn it from the next report
 			n.extendSystemdTimeout("Serving, and waiting for clients to learn that this node is back")
 		default:
 			return
@@ -64,7 +66,7 @@ func (n *node) awaitRejoin(ctx context.Context) {
 // groupBehind returns a broker group whose replica on this node has not caught up, or "". led is false if that group has
 // no leader.
 func (n *node) groupBehind() (name string, led bool) {
-	for _, g := range n.consoleBroker().InspectNode().Groups {
+	for _, g := range n.view.InspectNode().Groups {
 		if !g.Elsewhere && !g.CaughtUp(g.Member, g.Repairing) {
 			return g.Name, g.Leader != 0
 		}

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
@@ -21,13 +21,13 @@ func TestTeamGivesAccessInTheConsoleAndOnTheClientPort(t *testing.T) {
 	n, _ := startNode(t, func(c *config.Config) {
 		c.Access.Mode, c.Remoting.VIP, c.Remoting.Listen = "enforce", false, testenv.FreeAddr(t)
 	})
-	secret, err := os.ReadFile(filepath.Join(n.conf.Dir, cluster.AdminSecret))
+	secret, err := os.ReadFile(filepath.Join(n.conf.Dir, meta.AdminSecret))
 	if err != nil {
 		t.Fatal(err)
 	}
 	f := &teamFixture{t: t, console: "http://" + n.conf.Console.Listen, secrets: map[string]string{"admin": strings.TrimSpace(string(secret))}}
 	f.addUser("ann", `"pay"`)
-	client := dialClient(t, n.metaBroker().store.String(), wire.Credentials{AccessKey: "ann", SecretKey: f.secrets["ann"]})
+	client := dialClient(t, n.groups.Meta().Store.String(), wire.Credentials{AccessKey: "ann", SecretKey: f.secrets["ann"]})
 	for _, step := range []struct{ change, want string }{
 		{`/definitions/apply {"mode":"create","topics":[{"name":"pay-eu"},{"name":"refunds","team":"pay"},{"name":"wages"}]}`, ""},
 		{`/teams/pay {"adopt":true,"topics":["pay-*"]}`, "pay-eu refunds"},

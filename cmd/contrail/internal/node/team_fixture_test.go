@@ -18,11 +18,11 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -130,7 +130,7 @@ func newTeamFixture(t *testing.T) *teamFixture {
 		c.Trail.Engine, c.Access.Mode, c.Remoting.VIP, c.Log.SegmentBytes = config.TrailEmbedded, "enforce", false, 32<<20
 		c.Remoting.Listen = testenv.FreeAddr(t)
 	})
-	secret, err := os.ReadFile(filepath.Join(n.conf.Dir, cluster.AdminSecret))
+	secret, err := os.ReadFile(filepath.Join(n.conf.Dir, meta.AdminSecret))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func newTeamFixture(t *testing.T) *teamFixture {
 			"team": "ghost", "alert": "0123456789ab", "report": "1", "position": "7", "half": "7", "halfPosition": "7",
 			"offsetID": "7F00000100000001000000000000000A", "trace": "0123456789abcdef0123456789abcdef", "handle": "AAAA", "token": "0123456789", "replay": "abcdefghij"}}}
 	dial := func(topics ...string) *remotingClient {
-		return dialClient(t, n.metaBroker().store.String(), wire.Credentials{AccessKey: "admin",
+		return dialClient(t, n.groups.Meta().Store.String(), wire.Credentials{AccessKey: "admin",
 			SecretKey: f.secrets["admin"]}, topics...)
 	}
 	f.administer("alpha", `/definitions/apply {"mode":"create","topics":[{"name":"shared","queues":1}]}`)

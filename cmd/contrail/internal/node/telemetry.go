@@ -45,7 +45,7 @@ func (n *node) startTelemetry(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.onStop(func(ctx context.Context) error {
+	n.stops.Add(func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, otlpFlushTimeout)
 		defer cancel()
 		if err := stop(ctx); err != nil { // lost telemetry does not fail the shutdown
@@ -84,7 +84,7 @@ func (n *node) startTee(ctx context.Context) (trail.Sink, error) {
 		defer close(ended)
 		_ = sink.Run(ctx) // only returns ctx's error
 	}()
-	n.onStop(func(stopping context.Context) error {
+	n.stops.Add(func(stopping context.Context) error {
 		cancel()
 		stopping, done := context.WithTimeout(stopping, otlpFlushTimeout)
 		defer done()

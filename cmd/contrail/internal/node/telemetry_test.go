@@ -118,7 +118,8 @@ func startNode(t *testing.T, change func(*config.Config)) (n *node, stop func())
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	n = &node{conf: c, log: slog.New(slog.DiscardHandler), flushTimeout: shutdownTimeout}
+	n = newNode(c, slog.New(slog.DiscardHandler))
+	n.flushTimeout = shutdownTimeout
 	if c.Trail.OTLP.Endpoint != "" {
 		// Message spans are exported as rows are derived, and deriving pauses while a write is being retried. Never
 		// start a write, so that the test does not depend on sending its messages before the first one.
@@ -154,7 +155,7 @@ func exchange(t *testing.T, n *node, id, traceparent string) {
 	if traceparent != "" {
 		properties = message.AppendProperty(properties, "traceparent", traceparent)
 	}
-	p := n.brokers.first().svc.Batch(client)
+	p := n.groups.Meta().Svc.Batch(client)
 	p.Add(&service.SendHeader{
 		ProducerGroup: []byte("pg"), Topic: []byte("orders"), DefaultTopic: []byte("TBW102"), DefaultTopicQueueNums: 1,
 		QueueID: 0, Properties: properties,
@@ -163,12 +164,12 @@ func exchange(t *testing.T, n *node, id, traceparent string) {
 	if code := <-done; code != 0 {
 		t.Fatal(code)
 	}
-	n.brokers.first().svc.Pull(&service.PullRequest{Client: client, Group: "billing", Topic: "orders", MaxMessages: 1},
+	n.groups.Meta().Svc.Pull(&service.PullRequest{Client: client, Group: "billing", Topic: "orders", MaxMessages: 1},
 		func(r *service.PullResult) { done <- r.Messages; r.Release() })
 	if got := <-done; got != 1 {
 		t.Fatalf("%d messages", got)
 	}
-	n.brokers.first().journal.Flush()
+	n.groups.Meta().Journal.Flush()
 }
 
 func get(t *testing.T, n *node, path string) *http.Response {

@@ -63,16 +63,6 @@ func (n *node) replicationTLS() *tls.Config {
 	return nil
 }
 
-// plaintextPeers returns the number of other nodes with which a replication connection is up without TLS.
-func (m *members) plaintextPeers() (count int) {
-	for _, p := range m.net.Peers() {
-		if p.Plaintext {
-			count++
-		}
-	}
-	return count
-}
-
 // listenConsole opens the console's port and returns its preferred URL scheme. With a certificate, the port accepts both
 // TLS and plaintext even if HTTPS is enforced, because health checks and redirects use plaintext.
 func (n *node) listenConsole() (l net.Listener, scheme string, err error) {

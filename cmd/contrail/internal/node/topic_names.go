@@ -1,20 +1,20 @@
 package node
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/journey"
 )
 
 // hasTopic reports whether a topic exists. The name server also knows those of brokers in other processes.
 func (n *node) hasTopic(name string) bool {
-	return n.names != nil && n.names.HasTopic(name) || slices.ContainsFunc(n.brokers.all(), func(b *broker) bool {
-		_, ok := cmp.Or(b.copiedCatalog(), b.svc.Shard().Catalog()).Topic(name)
+	return n.names != nil && n.names.HasTopic(name) || slices.ContainsFunc(n.groups.All(), func(b *groups.Replica) bool {
+		_, ok := b.Catalog().Topic(name)
 		return ok
 	})
 }
@@ -24,16 +24,16 @@ func (n *node) topicNames() (names []string) {
 	if n.names != nil {
 		names = n.names.TopicNames()
 	} else {
-		for _, b := range n.brokers.all() {
-			for _, t := range cmp.Or(b.copiedCatalog(), b.svc.Shard().Catalog()).Topics() {
+		for _, b := range n.groups.All() {
+			for _, t := range b.Catalog().Topics() {
 				names = append(names, t.Name)
 			}
 		}
 	}
-	first := n.brokers.first()
+	first := n.groups.Meta()
 	return slices.DeleteFunc(names, func(name string) bool {
 		_, ofGroup := message.OwnerOf(name)
-		return ofGroup || n.brokers.find(name) != nil || first != nil && first.svc.IsSystemTopic(name)
+		return ofGroup || n.groups.Find(name) != nil || first != nil && first.Svc.IsSystemTopic(name)
 	})
 }
 

@@ -8,40 +8,31 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/cluster/meta"
+	"github.com/contrailmq/contrail/broker/cluster/peer"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/storage/journal"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
 )
 
 const (
-	topologyTopic     = cluster.TopologyTopic
+	topologyTopic     = meta.TopologyTopic
 	topologyAttribute = "plan"
 	epochAttribute    = "epoch"
 )
 
-// topology returns the newest cluster topology that this node knows.
-func (n *node) topology() topology.Topology {
-	if p := n.topo.Newest.Load(); p != nil {
-		return *p
-	}
-	return topology.Topology{}
-}
-
 // topologyOf reads the topology from a replica's applied state. One from an earlier epoch may describe the other
 // site, and is ignored; the nodes keep their own site's in a file.
-func topologyOf(b *broker) (topology.Topology, error) {
-	t, ok := b.svc.Admin.Topic(topologyTopic)
-	if !ok || cmp.Or(t.Attributes[epochAttribute], "0") != fmt.Sprint(b.svc.Options().Epoch.Term) {
+func topologyOf(b *groups.Replica) (topology.Topology, error) {
+	t, ok := b.Svc.Admin.Topic(topologyTopic)
+	if !ok || cmp.Or(t.Attributes[epochAttribute], "0") != fmt.Sprint(b.Svc.Options().Epoch.Term) {
 		return topology.Topology{}, nil
 	}
 	return topology.Parse([]byte(t.Attributes[topologyAttribute]))
 }
-
-func (n *node) metaBroker() *broker { return n.brokers.first() }
 
 func (n *node) layout() topology.Cluster {
 	r := &n.conf.Replication
@@ -52,17 +43,17 @@ func (n *node) layout() topology.Cluster {
 func (n *node) changeTopology(ctx context.Context,
 	change func(topology.Topology) (topology.Topology, error)) (topology.Topology,
 	*service.Error) {
-	n.topo.Changing.Lock()
-	defer n.topo.Changing.Unlock()
-	old, err := topologyOf(n.metaBroker())
+	n.groups.Topo.Changing.Lock()
+	defer n.groups.Topo.Changing.Unlock()
+	old, err := topologyOf(n.groups.Meta())
 	if err != nil {
 		return old, service.Reject(service.CodeSystemError, "%v", err)
 	}
-	if known := n.topology(); known.Version > old.Version { // the saved topology is newer than the log's
+	if known := n.groups.Topology(); known.Version > old.Version { // the saved topology is newer than the log's
 		old = known
 	}
-	term := n.metaBroker().svc.Term()
-	old, waiting := n.topo.Proposed.Base(old, old.Version, term)
+	term := n.groups.Meta().Svc.Term()
+	old, waiting := n.groups.Topo.Proposed.Base(old, old.Version, term)
 	p, err := change(old)
 	if err != nil {
 		return p, service.Reject(service.CodeInvalidParameter, "%v", err)
@@ -75,8 +66,8 @@ func (n *node) changeTopology(ctx context.Context,
 	if first := n.site.Promotion().Term(); first > 0 {
 		topic.Attributes[epochAttribute] = fmt.Sprint(first)
 	}
-	return p, n.topo.Proposed.Propose(term, p.Version, p,
-		func() *service.Error { return n.metaBroker().svc.Admin.PutTopic(ctx, topic) })
+	return p, n.groups.Topo.Proposed.Propose(term, p.Version, p,
+		func() *service.Error { return n.groups.Meta().Svc.Admin.PutTopic(ctx, topic) })
 }
 
 // ClusterChange implements remoting.Cluster. It returns once the change is committed.
@@ -85,11 +76,11 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 	if err := json.Unmarshal(body, &c); err != nil {
 		return nil, service.Reject(service.CodeInvalidParameter, "invalid cluster change: %v", err)
 	}
-	if n.members == nil {
+	if n.groups.Net == nil {
 		return nil, service.Reject(service.CodeInvalidParameter, "this node is not part of a cluster (replication is not configured)")
 	}
 	if c.Kind == inspect.PlanOf {
-		return n.topology().Encode(), nil
+		return n.groups.Topology().Encode(), nil
 	}
 	if c.Kind == inspect.Offer {
 		addr, err := n.offerAddr(c)
@@ -106,7 +97,7 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 	if c.DryRun {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), cluster.ChangeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), meta.ChangeTimeout)
 	defer cancel()
 	if c.Relayed {
 		return nil, n.applyOrForward(ctx, c)
@@ -120,7 +111,7 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 
 // applyOrForward applies a change if this node leads the meta group, and otherwise forwards it.
 func (n *node) applyOrForward(ctx context.Context, c inspect.ClusterChange) *service.Error {
-	if n.metaBroker().svc.Leads() {
+	if n.groups.Meta().Svc.Leads() {
 		return n.change(ctx, c)
 	}
 	return n.forwardChange(c)
@@ -128,13 +119,13 @@ func (n *node) applyOrForward(ctx context.Context, c inspect.ClusterChange) *ser
 
 // forwardChange forwards a change to the leader of the meta group.
 func (n *node) forwardChange(c inspect.ClusterChange) *service.Error {
-	addr := n.memberAddr(n.metaBroker().name, n.leader(n.metaBroker()))
+	addr := n.groups.Addr(n.groups.Meta().Name, n.groups.Leader(n.groups.Meta()))
 	if addr == "" || c.Relayed {
 		return service.Reject(service.CodeServiceNotAvailable,
-			"broker group %s, which stores the cluster topology, has no leader; try again", n.metaBroker().name)
+			"broker group %s, which stores the cluster topology, has no leader; try again", n.groups.Meta().Name)
 	}
 	c.Relayed = true
-	_, err := requestChange(addr, cluster.ChangeTimeout, c)
+	_, err := requestChange(addr, meta.ChangeTimeout, c)
 	return err
 }
 
@@ -173,10 +164,10 @@ func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Err
 		return service.Reject(service.CodeInvalidParameter,
 			"invalid change %.100q: must be add-group, retire-group, unretire-group, remove-group, drain, undrain or prefer", c.Kind)
 	}
-	before := n.topology().Version
+	before := n.groups.Topology().Version
 	p, err := n.changeTopology(ctx, change)
 	if err == nil && p.Version != before && c.Kind != inspect.Address {
-		n.metaBroker().recordProgress(changeStarted(c))
+		n.groups.Meta().RecordProgress(changeStarted(c))
 	}
 	return err
 }
@@ -211,13 +202,13 @@ func changeStarted(c inspect.ClusterChange) inspect.ChangeProgress {
 
 // drained reports whether this node is drained and so should not lead any group.
 func (n *node) drained() bool {
-	_, ok := n.topology().Drained[n.conf.Replication.ID]
+	_, ok := n.groups.Topology().Drained[n.conf.Replication.ID]
 	return ok
 }
 
 // leaderFor returns the node that should lead a group, or 0 if any will do.
 func (n *node) leaderFor(group string, voters []uint64) uint64 {
-	p, r := n.topology(), &n.conf.Replication
+	p, r := n.groups.Topology(), &n.conf.Replication
 	wanted := r.Preferred(group)
 	if id := p.Leaders[group]; id != 0 {
 		wanted = id
@@ -232,6 +223,6 @@ func (n *node) successors(group string, wanted uint64, voters []uint64) []uint64
 	if len(others) == 0 {
 		return nil
 	}
-	turn := max(0, slices.IndexFunc(n.brokers.all(), func(b *broker) bool { return b.name == group })) % len(others)
+	turn := max(0, slices.IndexFunc(n.groups.All(), func(b *groups.Replica) bool { return b.Name == group })) % len(others)
 	return slices.Concat(others[turn:], others[:turn])
 }

@@ -7,10 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/cluster/peer"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/idindex"
@@ -28,7 +29,7 @@ func (n *node) startTrail(ctx context.Context) error {
 	o := replicas.Options{Node: c.Node, Dir: c.TrailDir(), Nodes: c.TrailNodes(), KeepFor: time.Duration(c.Trail.KeepFor),
 		MemoryBytes: int64(n.budget.Engine), HadRows: n.hadLog, ShipDir: c.ShipDir, StandbyShipDir: c.StandbyShipDir,
 		OnPowerLoss: n.onTrailPowerLoss, Log: n.log, Linger: n.linger, FlushTimeout: n.flushTimeout,
-		BlockBytes: n.trailBlockBytes(), Elsewhere: n.elsewhere, Born: n.born}
+		BlockBytes: n.trailBlockBytes(), Elsewhere: n.elsewhere, Born: n.groups.Born}
 	if c.Trail.BusinessIDs {
 		n.startIDKey(ctx)
 		o.IDHasher = n.idKey.Hasher
@@ -40,60 +41,52 @@ func (n *node) startTrail(ctx context.Context) error {
 		}
 		o.Server = &server
 	}
-	if r := &c.Replication; n.members != nil {
+	if r := &c.Replication; n.groups.Net != nil {
 		o.HadRows = o.HadRows || !slices.Contains(r.InitialMembers(), r.ID) // the others had a trail before it joined
 		o.Cluster = &replicas.Cluster{ID: r.ID, IDs: r.IDs(), TrailNode: c.Trail.Node, Reports: &n.trailReports,
-			NodeName: r.NodeName, Dial: n.members.net.Dial, Connected: n.members.connected,
-			BrokerGroups: n.brokerGroupNames, GroupsLedBy: n.groupsLedBy, HoldsReplica: n.holdsReplica, AskHeld: n.askHeldRows}
+			NodeName: r.NodeName, Dial: n.groups.Net.Dial, Connected: n.groups.Net.Connected,
+			BrokerGroups: n.groups.Names, GroupsLedBy: n.groups.LedBy, HoldsReplica: n.groups.HoldsReplica, AskHeld: n.askHeldRows}
 	}
 	t, err := replicas.Open(ctx, o)
 	if err != nil {
 		return fmt.Errorf("trail: %w", err)
 	}
-	n.onStop(func(context.Context) error { return t.Close() })
+	n.stops.AddCloser(t.Close)
 	n.trail = t
 	n.trailBackup.Serve(t)
-	if n.members != nil {
-		n.members.trail.Store(t)
+	if n.groups.Net != nil {
+		n.sharedTrail.Store(t)
 	}
 	tee, err := n.startTee(ctx)
 	if err != nil {
 		return err
 	}
 	var groups []replicas.BrokerGroup
-	for _, b := range n.brokers.all() {
+	for _, b := range n.groups.All() {
 		groups = append(groups, n.trailSource(b))
 	}
 	t.StartShipping(ctx, tee, groups...)
-	n.onStop(func(ctx context.Context) error { t.StopShipping(ctx); return nil })
+	n.stops.Add(func(ctx context.Context) error { t.StopShipping(ctx); return nil })
 	return nil
 }
 
-// born returns when the first broker group was created, or 0 if that is unknown.
-func (n *node) born() int64 {
-	if all := n.brokers.all(); len(all) > 0 {
-		return all[0].born()
-	}
-	return 0
-}
-
-func (n *node) trailSource(b *broker) replicas.BrokerGroup {
-	g := replicas.BrokerGroup{Name: b.name, Log: b.svc.Shard(), Journal: b.journal, Restarted: n.hadLog, Cluster: n.conf.Cluster,
-		Born: b.born, Leads: b.svc.Leads, LedBy: func(term uint64) uint64 { return b.terms.Leader(term) }}
+func (n *node) trailSource(b *groups.Replica) replicas.BrokerGroup {
+	g := replicas.BrokerGroup{Name: b.Name, Log: b.Svc.Shard(), Journal: b.Journal, Restarted: n.hadLog, Cluster: n.conf.Cluster,
+		Born: b.Born, Leads: b.Svc.Leads, LedBy: func(term uint64) uint64 { return b.Terms.Leader(term) }}
 	p := n.site.Promotion()
-	g.Inherited.Index, g.Inherited.Micros, g.Inherited.PromotedAt = p.Ends[b.name].Index, p.Ends[b.name].Micros, p.At*1000
+	g.Inherited.Index, g.Inherited.Micros, g.Inherited.PromotedAt = p.Ends[b.Name].Index, p.Ends[b.Name].Micros, p.At*1000
 	g.Inherited.Forced = p.Forced
 	if n.idKey != nil {
-		g.IDs = idindex.New(n.idKey, b.svc.Admin.Setting)
+		g.IDs = idindex.New(n.idKey, b.Svc.Admin.Setting)
 	}
 	return g
 }
 
 // askHeldRows implements replicas.Cluster.AskHeld.
 func (n *node) askHeldRows(id uint64, q replicas.HeldRequest, timeout time.Duration) ([]byte, error) {
-	meta := n.metaBroker()
+	meta := n.groups.Meta()
 	i := slices.IndexFunc(n.conf.Replication.Nodes, func(p config.ReplicationNode) bool { return p.ID == id })
-	body, err := heldRowsCall.Pooled(&meta.reads.pool, n.conf.Replication.Nodes[i].Brokers[meta.name], timeout, q)
+	body, err := heldRowsCall.Pooled(&meta.Pool, n.conf.Replication.Nodes[i].Brokers[meta.Name], timeout, q)
 	if peer.Rejected(err) {
 		return nil, fmt.Errorf("%w: %w", replicas.ErrDeclined, err)
 	}
@@ -106,10 +99,10 @@ func (n *node) serveHeldRows(request []byte) ([]byte, *service.Error) {
 	if err := json.Unmarshal(request, &q); err != nil {
 		return nil, service.Reject(service.CodeSystemError, "invalid request for the trail's rows: %v", err)
 	}
-	if n.members == nil || n.members.trail.Load() == nil {
+	if n.sharedTrail.Load() == nil {
 		return nil, service.Reject(service.CodeServiceNotAvailable, "this node does not ship the trail of a cluster")
 	}
-	body, err := n.members.trail.Load().ServeHeld(context.Background(), q)
+	body, err := n.sharedTrail.Load().ServeHeld(context.Background(), q)
 	if err != nil {
 		return nil, service.Reject(service.CodeServiceNotAvailable, "%v", err)
 	}
@@ -118,34 +111,7 @@ func (n *node) serveHeldRows(request []byte) ([]byte, *service.Error) {
 
 func (n *node) onTrailPowerLoss() {
 	n.log.Warn(changes.Events.Text(catalog.Locale{}, journal.TrailCut, nil))
-	if all := n.brokers.all(); len(all) > 0 { // all broker groups share one trail
-		all[0].record(journal.NewEvent(journal.TrailCut))
+	if all := n.groups.All(); len(all) > 0 { // all broker groups share one trail
+		all[0].Record(journal.NewEvent(journal.TrailCut))
 	}
-}
-
-func (n *node) brokerGroupNames() (names []string) {
-	for _, b := range n.brokers.all() {
-		names = append(names, b.name)
-	}
-	return names
-}
-
-// groupsLedBy returns the broker groups that a node leads, as far as this node knows.
-func (n *node) groupsLedBy(id uint64) (names []string) {
-	for _, b := range n.brokers.all() {
-		if n.leader(b) == id {
-			names = append(names, b.name)
-		}
-	}
-	return names
-}
-
-// holdsReplica reports whether a node holds a replica of any broker group, as far as this node knows.
-func (n *node) holdsReplica(id uint64) bool {
-	return slices.ContainsFunc(n.brokers.all(), func(b *broker) bool {
-		if g, ok := n.remoteGroup(b); ok {
-			return g.HasReplicaOn(id)
-		}
-		return slices.Contains(b.svc.Shard().Status().Members.Voters, id)
-	})
 }

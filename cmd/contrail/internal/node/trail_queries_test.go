@@ -43,7 +43,7 @@ func TestNumberOfQueriesOfEachPage(t *testing.T) {
 		c.Remoting.Listen, c.Remoting.VIP = testenv.FreeAddr(t), false
 	})
 	exchange(t, n, "first", "")
-	c := dialClient(t, n.metaBroker().store.String(), wire.Credentials{})
+	c := dialClient(t, n.groups.Meta().Store.String(), wire.Credentials{})
 	for i := range trail.MaxLifecycles {
 		c.send("shop", "orders", fmt.Sprint(i), 0)
 	}

@@ -25,7 +25,7 @@ func (n *node) startWatchingErrors(ctx context.Context) *reported.Watcher {
 		defer n.recoverDiagnosis()
 		w.Run(ctx, hasTraffic, func(err error) { n.log.Debug("cannot check the errors of acknowledged messages", "err", err) })
 	}()
-	n.onStop(func(ctx context.Context) error {
+	n.stops.Add(func(ctx context.Context) error {
 		cancel()
 		select {
 		case <-done:

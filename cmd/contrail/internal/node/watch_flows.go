@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/ticker"
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/diagnostics/findings"
@@ -65,7 +66,7 @@ func (n *node) startWatchingFlows(ctx context.Context) {
 			}
 		}
 	}()
-	n.onStop(func(ctx context.Context) error {
+	n.stops.Add(func(ctx context.Context) error {
 		cancel()
 		select {
 		case <-done:
@@ -75,30 +76,30 @@ func (n *node) startWatchingFlows(ctx context.Context) {
 	})
 }
 
-// readFlows returns the result of a node's watcher.
-var readFlows = newRead("flows", func(_ context.Context, b *broker, _ readArgs) (*flows.Watcher, *service.Error) {
-	b.reads.flowsReadAt.Store(time.Now().UnixNano())
-	return b.reads.flows.Load(), nil
-})
+// serveFlows returns the result of this node's watcher to another node.
+func (d *diagnosis) serveFlows(context.Context, *groups.Replica, groups.Args) (*flows.Watcher, *service.Error) {
+	d.flowsReadAt.Store(time.Now().UnixNano())
+	return d.flows.Load(), nil
+}
 
 // areFlowsWanted reports whether any console shows this node's result.
 func (n *node) areFlowsWanted() bool {
-	return n.conf.Is(config.RoleConsole) || time.Since(time.Unix(0, n.metaBroker().reads.flowsReadAt.Load())) < watchInterval
+	return n.conf.Is(config.RoleConsole) || time.Since(time.Unix(0, n.diagnosis.flowsReadAt.Load())) < watchInterval
 }
 
 func (n *node) publishFlows(w flows.Watcher) {
 	n.diagnosis.ofFlows.Store(new(w.Findings()))
-	n.metaBroker().reads.flows.Store(&w)
+	n.diagnosis.flows.Store(&w)
 }
 
-func (n *node) watchedFlows() *flows.Watcher { return n.metaBroker().reads.flows.Load() }
+func (n *node) watchedFlows() *flows.Watcher { return n.diagnosis.flows.Load() }
 
 // leadersFlows returns the watcher of the meta group's leader, if that is another node.
 func (n *node) leadersFlows(ctx context.Context) (flows.Watcher, bool) {
-	meta := n.metaBroker()
+	meta := n.groups.Meta()
 	// An earlier release would record the read as a rejected request.
-	if leader := n.leader(meta); leader != n.conf.Replication.ID && n.conf.Is(config.RoleConsole) && n.trailReports.HoldsLong(leader) {
-		if w, err := readFlows.onNode(ctx, n, meta, leader, readArgs{}); err == nil && w != nil {
+	if leader := n.groups.Leader(meta); leader != n.conf.Replication.ID && n.conf.Is(config.RoleConsole) && n.trailReports.HoldsLong(leader) {
+		if w, err := n.diagnosis.readFlows.OnNode(ctx, &n.groups, meta, leader, groups.Args{}); err == nil && w != nil {
 			return *w, true
 		}
 	}
@@ -112,8 +113,8 @@ func (n *node) watchFlows(ctx context.Context, w *flows.Watcher) {
 	}
 	ctx, cancel := context.WithTimeout(trail.Pin(ctx), watchTimeout)
 	defer cancel()
-	reader, b := n.trail.Read(trail.Everything), &freshBroker{consoleBroker: n.consoleBroker()}
-	err := w.Watch(ctx, reader, flows.JudgeBy(reader, b, b.storedBetween, n.omittedGroups), time.Now())
+	reader, b := n.trail.Read(trail.Everything), n.view.Fresh()
+	err := w.Watch(ctx, reader, flows.JudgeBy(reader, b, b.StoredBetween, n.groups.Omitted), time.Now())
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		n.log.Warn("checking the flows timed out, so a step that has stopped may not be reported", "timeout", watchTimeout)
 	} else if err != nil { // a failing trail is reported elsewhere

@@ -28,8 +28,8 @@ func (n *node) listenAddress(p wrongport.Port) string {
 		return n.conf.NameServer.Listen
 	case p == wrongport.Console && n.conf.Is(config.RoleConsole):
 		return *cmp.Or(n.consoleAddr.Load(), &n.conf.Console.Listen)
-	case p == wrongport.Broker && n.brokers.first() != nil:
-		return n.brokers.first().listen
+	case p == wrongport.Broker && n.groups.Meta() != nil:
+		return n.groups.Meta().Listen
 	case p == wrongport.GRPC && isBroker:
 		listen, _ := n.conf.GRPCAddresses()
 		return listen

@@ -1,0 +1,113 @@
+package groups
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+)
+
+// siblings implements shard.Siblings for one broker group.
+type siblings struct {
+	set  *Set
+	name string
+}
+
+// SiblingsOf returns the other broker groups, as b needs them.
+func (s *Set) SiblingsOf(b *Replica) shard.Siblings { return siblings{s, b.Name} }
+
+// Deduplicating implements shard.Siblings. A group whose topics are unknown here, as during a repair, may have any.
+func (s siblings) Deduplicating(topic string) (names []string) {
+	for _, b := range s.set.All() {
+		known := b.Catalog()
+		if b.Name != s.name && (known.Deduplicates([]byte(topic)) != nil || known.Count() == 0 || b.Svc.Shard().Status().Repairing) {
+			names = append(names, b.Name)
+		}
+	}
+	return names
+}
+
+// Send implements shard.Siblings.
+func (s siblings) Send(group string, to uint64, kind shard.PeerMessageKind, body []byte) {
+	for _, b := range s.set.All() {
+		if b.Name != group {
+			continue
+		}
+		if to == 0 {
+			to = s.set.Leader(b)
+		}
+		if self := b.Svc.Shard().Status().ID; to == self {
+			b.Svc.Shard().PeerMessage(self, kind, body)
+		} else if to != 0 {
+			s.set.Net.PeerMessage(group, to, uint8(kind), body)
+		}
+	}
+}
+
+// Catalogs implements service.SiblingCatalogs.
+func (s siblings) Catalogs() (all []*catalog.State) {
+	for _, b := range s.set.All() {
+		if b.Name != s.name {
+			all = append(all, b.Catalog())
+		}
+	}
+	return all
+}
+
+// ConfirmTopic implements service.SiblingLeaders.
+func (s siblings) ConfirmTopic(name string) (confirmed, unconfirmed []catalog.Topic) {
+	brokers := s.set.All()
+	confirmed, unconfirmed = make([]catalog.Topic, len(brokers)), make([]catalog.Topic, len(brokers))
+	var asked sync.WaitGroup
+	for i, b := range brokers {
+		if e, ok := b.Catalog().Topic(name); ok && b.Name != s.name {
+			asked.Go(func() {
+				if t, err := s.set.leaderTopic(b, name); err != nil {
+					unconfirmed[i] = e.Topic
+				} else {
+					confirmed[i] = t
+				}
+			})
+		}
+	}
+	asked.Wait()
+	absent := func(t catalog.Topic) bool { return t.Name == "" }
+	return slices.DeleteFunc(confirmed, absent), slices.DeleteFunc(unconfirmed, absent)
+}
+
+var (
+	_ service.SiblingCatalogs = siblings{}
+	_ service.SiblingLeaders  = siblings{}
+)
+
+// leaderTopic returns a topic's settings from the leader of b's group. The name is empty if there is no such topic.
+func (s *Set) leaderTopic(b *Replica, name string) (t catalog.Topic, err error) {
+	if b.Svc.Leads() {
+		ctx, stop := context.WithTimeout(context.Background(), confirmTimeout)
+		defer stop()
+		err = b.Svc.Shard().Barrier(ctx)
+		t, _ = b.Svc.Admin.Topic(name)
+		return t, err
+	}
+	leader := s.Leader(b)
+	if leader == 0 || !s.Replicated() {
+		return t, errors.New("the broker group has no leader")
+	}
+	body, err := admin.DoWith(admin.BrokerAt(s.Addr(b.Name, leader), confirmTimeout), wire.TopicConfig, nil,
+		rpc.Field{Name: "topic", Value: name})
+	if e, ok := errors.AsType[*admin.BrokerError](err); ok && e.Code == service.CodeTopicNotExist {
+		return t, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(body, &t)
+	}
+	return t, err
+}

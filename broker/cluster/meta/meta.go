@@ -1,0 +1,52 @@
+package meta
+
+import (
+	"context"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/journal"
+)
+
+// Group is this node's replica of the meta group, whose log stores the cluster's shared state.
+type Group struct {
+	Svc         *service.Service
+	Name        string
+	LeaderAddr  func() string // returns the leader's address, or "" if there is no leader
+	RecordEvent func(journal.Event)
+	// Leaderless returns how long this node has not known a leader.
+	Leaderless func() time.Duration
+	// HeldBack returns why the commands of shard.MetadataFormat must not be used for the first time, or "" if they may.
+	HeldBack func() string
+}
+
+// electionTime is how long a group with a majority can be without a leader.
+const electionTime = 4 * time.Second
+
+// Retry calls change, which must be idempotent, until the result is not CodeServiceNotAvailable. It waits for an
+// election, but fails as soon as the group has been without a leader for longer than that.
+func (m Group) Retry(ctx context.Context, change func() *service.Error) *service.Error {
+	for {
+		rejected := change()
+		if rejected == nil || rejected.Code != service.CodeServiceNotAvailable {
+			return rejected
+		}
+		if d := m.Leaderless(); d > electionTime {
+			return service.Reject(service.CodeServiceNotAvailable, "broker group %s, which stores this change, has had no "+
+				"leader for %v, because this node cannot reach a majority of its replicas", m.Name, d.Round(time.Second))
+		}
+		select {
+		case <-ctx.Done():
+			return rejected
+		case <-time.After(RetryInterval):
+		}
+	}
+}
+
+// heldBack is HeldBack, except that nothing holds the commands back once the log has one.
+func (m Group) heldBack() string {
+	if s := m.Svc.Shard(); s.Registry() != nil || s.Archive().Version > 0 {
+		return ""
+	}
+	return m.HeldBack()
+}
