@@ -95,18 +95,18 @@ type Until struct {
 	Positions map[string]int64 `json:"positions"` // end of each broker group's log, exclusive
 }
 
-// where returns the SQL condition for the rows up to u. If log is set, rows are selected by their log position, unless
-// they have no broker group. All other rows are selected by the given time column.
+// where returns the SQL condition for the rows up to u. If log is set, the rows of the restored broker groups are selected
+// by their log position. All other rows, such as those of a group that had been removed, are selected by the given time column.
 func (u *Until) where(log bool, column string) string {
 	before := fmt.Sprintf("toUnixTimestamp64Micro(%s) <= %d", column, u.Micros)
-	if !log {
+	if !log || len(u.Positions) == 0 {
 		return before
 	}
-	var of []string
+	var cases []string
 	for broker, position := range u.Positions {
-		of = append(of, fmt.Sprintf("broker = '%s' AND position < %d", escaped.Replace(broker), position))
+		cases = append(cases, fmt.Sprintf("broker = '%s', position < %d", escaped.Replace(broker), position))
 	}
-	return strings.Join(append(of, "broker = '' AND "+before), " OR ")
+	return "multiIf(" + strings.Join(append(cases, before), ", ") + ")"
 }
 
 var escaped = strings.NewReplacer(`\`, `\\`, `'`, `\'`)

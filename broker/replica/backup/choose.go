@@ -2,24 +2,27 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/storage/objects"
 )
 
 // RestorePlan lists the objects needed to restore a cluster.
 type RestorePlan struct {
 	Cluster string
-	Backup  string // name of the newest backup needed
+	Backup  string // name of the oldest backup that covers the requested time
 	To      int64  // time up to which the data is complete, in Unix microseconds
 	Groups  []GroupPlan
-	Omitted []string // broker groups that did not exist yet at that time
 	Trail   []Trail
 
-	// limit is the time after which entries are dropped, in Unix microseconds. It is math.MaxInt64 unless a time was
+	Topology topology.Topology // as it was at that time
+	Meta     string            // the broker group that stores it; empty if it was never changed
+
+	// limit is the time after which entries are dropped, in Unix microseconds. It is Newest unless a time was
 	// requested. To cannot serve as the limit: the leaders' clocks differ, so it could cut off entries that belong to
 	// the backup.
 	limit int64
@@ -29,6 +32,7 @@ type RestorePlan struct {
 // segment may extend past the requested time.
 type GroupPlan struct {
 	Name            string
+	Backup          string // name of the backup that has its last entry
 	Checkpoint      Checkpoint
 	Segments        []Segment
 	Letters         []Letters
@@ -55,7 +59,8 @@ func (c *RestorePlan) Bytes() (sum int64) {
 	return sum
 }
 
-// Choose selects the objects needed to restore the state as of to. The zero time selects the newest backup.
+// Choose selects the objects needed to restore the state as of to. The zero time selects the newest backup. It reads the
+// manifests and the topology that Select needs, and passes its errors on.
 func Choose(ctx context.Context, s objects.Store, to time.Time) (*RestorePlan, error) {
 	list, err := Names(ctx, s)
 	if err != nil {
@@ -64,53 +69,50 @@ func Choose(ctx context.Context, s objects.Store, to time.Time) (*RestorePlan, e
 	if len(list) == 0 {
 		return nil, fmt.Errorf("%s has no backup", s)
 	}
-	limit := int64(math.MaxInt64)
+	c := &chooser{store: s, unread: list, limit: Newest}
 	if !to.IsZero() {
-		limit = to.UnixMicro()
+		c.limit = to.UnixMicro()
 	}
-	c := &chooser{store: s, names: list, limit: limit}
 	return c.choose(ctx)
 }
 
 type chooser struct {
 	store  objects.Store
-	names  []string
+	unread []string // names of the backups that are older than those in loaded
 	limit  int64
-	loaded []*Manifest // newest first
+	loaded []*Manifest // oldest first
 }
 
-// choose walks back from the newest backup to the oldest one that covers the requested time, meaning that its Moment
-// is not before that time. Without a requested time, it picks the newest backup. The checkpoints may have to come from
-// still older backups.
 func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
-	var cover *Manifest
-	for _, name := range slices.Backward(c.names) {
-		m, err := Load(ctx, c.store, name)
-		if err != nil {
-			return nil, err
-		}
-		covers := m.Moment() >= c.limit
-		if cover == nil && !covers && c.limit != math.MaxInt64 {
-			return nil, fmt.Errorf("the newest backup in %s covers up to %s, not %s: make a new backup, or restore without --to",
-				c.store, formatTime(m.Moment()), formatTime(c.limit))
-		}
-		if cover == nil || covers {
-			cover, c.loaded = m, nil
-		}
-		c.loaded = append(c.loaded, m)
-		if !covers && c.reaches(cover, m) {
-			break
-		}
+	if err := c.loadUntil(ctx, c.precedesLimit); err != nil {
+		return nil, err
 	}
-	out := &RestorePlan{Cluster: cover.Cluster, Backup: cover.Name, To: min(c.limit, cover.Moment()),
+	at, err := coverOf(c.loaded, c.limit)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.store, err)
+	}
+	meta, history, err := c.history(ctx, c.loaded[at])
+	if err != nil {
+		return nil, err
+	}
+	// A backup misses a group whose replica could not start on the node that listed the groups.
+	known := named(topologyAt(history, c.limit, c.loaded[at]))
+	hasAll := func() bool {
+		unseen := func(name string) bool { return recordOf(c.loaded, name, Newest).Group == nil }
+		return !slices.ContainsFunc(known, unseen) && c.precedesLimit()
+	}
+	if err := c.loadUntil(ctx, hasAll); err != nil {
+		return nil, err
+	}
+	selection, err := Select(c.loaded, history, c.limit)
+	if err != nil {
+		return nil, err
+	}
+	cover := selection.Cover
+	out := &RestorePlan{Cluster: cover.Cluster, Backup: cover.Name, To: selection.To, Topology: selection.Topology, Meta: meta,
 		limit: c.limit}
-	for i := range cover.Groups {
-		g := &cover.Groups[i]
-		if g.Born > c.limit {
-			out.Omitted = append(out.Omitted, g.Name)
-			continue
-		}
-		chosen, err := c.group(g)
+	for _, g := range selection.Groups {
+		chosen, err := c.logOf(g).plan()
 		if err != nil {
 			return nil, fmt.Errorf("broker group %s: %w", g.Name, err)
 		}
@@ -121,78 +123,109 @@ func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 			out.Trail = append(out.Trail, t)
 		}
 	}
-	if len(out.Groups) == 0 {
-		return nil, fmt.Errorf("the cluster was created after %s", formatTime(c.limit))
-	}
 	return out, nil
 }
 
-func formatTime(micros int64) string { return time.UnixMicro(micros).Format(time.RFC3339) }
-
-// reaches reports whether the search can stop at m, because older backups are not needed for any
-// group in cover.
-func (c *chooser) reaches(cover, m *Manifest) bool {
-	return !slices.ContainsFunc(cover.Groups, func(g Group) bool {
-		return m.group(g.Name, g.Born) != nil && c.before(&g) == nil
-	})
-}
-
-// before returns the group's record in the newest loaded backup whose moment is not after the
-// requested time, or nil.
-func (c *chooser) before(of *Group) *Group {
-	for _, m := range c.loaded {
-		if g := m.group(of.Name, of.Born); g != nil && g.Moment <= c.limit {
-			return g
+// loadUntil loads manifests, newest first, until enough returns true or none is left.
+func (c *chooser) loadUntil(ctx context.Context, enough func() bool) error {
+	for len(c.unread) > 0 && (len(c.loaded) == 0 || !enough()) {
+		last := len(c.unread) - 1
+		m, err := Load(ctx, c.store, c.unread[last])
+		c.unread = c.unread[:last]
+		if errors.Is(err, ErrDamaged) && c.limit == Newest && len(c.loaded) > 0 { // the newest backup is complete by itself
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		c.loaded = slices.Insert(c.loaded, 0, m)
+		for _, newer := range c.loaded[1:] {
+			if m.Moment() >= c.limit { // only the trail of the oldest such backup is restored
+				newer.Trail = nil
+			}
 		}
 	}
 	return nil
 }
 
-// state returns the record of a group whose checkpoint the restore starts from. That checkpoint must not be after the
-// requested time. of is the group's record in the backup that covers that time. state prefers a record from an earlier
-// backup, then of itself, and finally a copy of it with an empty checkpoint, if its log starts at entry 1.
-func (c *chooser) state(of *Group) (*Group, error) {
-	g := c.before(of)
-	if g != nil {
-		return g, nil
+// precedesLimit reports whether the oldest loaded backup is from before the requested time. Such a backup has checkpoints from
+// which the restore can start, and the groups that were removed before the next backup.
+func (c *chooser) precedesLimit() bool {
+	oldest := c.loaded[0]
+	if c.limit == Newest {
+		return oldest.Moment() < c.loaded[len(c.loaded)-1].Moment()
 	}
-	if of.Checkpoint.Micros <= c.limit {
-		return of, nil
+	return oldest.Moment() < c.limit && !slices.ContainsFunc(oldest.Groups, func(g Group) bool { return g.Moment > c.limit })
+}
+
+// formatTime rounds a time down to milliseconds.
+func formatTime(micros int64) string {
+	return time.UnixMicro(micros).Format("2006-01-02T15:04:05.000Z07:00")
+}
+
+// groupLog is what the backups have of one broker group's log.
+type groupLog struct {
+	Selected          // the record that reaches the requested time
+	records  []*Group // that record and the earlier ones, newest first
+	limit    int64
+}
+
+func (c *chooser) logOf(g Selected) *groupLog {
+	l := &groupLog{Selected: g, limit: c.limit}
+	for _, m := range slices.Backward(c.loaded[:slices.Index(c.loaded, g.From)+1]) {
+		if record := m.group(g.Name, g.Born); record != nil {
+			l.records = append(l.records, record)
+		}
 	}
-	if of.Segments[0].First == 1 {
-		first := *of
+	return l
+}
+
+// start returns the record whose checkpoint the restore starts from. That checkpoint must not be after the requested
+// time. start prefers a record from an earlier backup, then the selected one, and finally a copy of that with an empty
+// checkpoint, if its log starts at entry 1.
+func (l *groupLog) start() (*Group, error) {
+	for _, g := range l.records {
+		if g.Moment <= l.limit {
+			return g, nil
+		}
+	}
+	if l.Checkpoint.Micros <= l.limit {
+		return l.Group, nil
+	}
+	if l.Segments[0].First == 1 {
+		first := *l.Group
 		first.Checkpoint = Checkpoint{}
 		return &first, nil
 	}
-	return nil, fmt.Errorf("the oldest checkpoint in %s is from %s, which is after --to %s", c.store,
-		formatTime(of.Checkpoint.Micros), formatTime(c.limit))
+	return nil, fmt.Errorf("the oldest checkpoint in the backups is from %s, which is after --to %s",
+		formatTime(l.Checkpoint.Micros), formatTime(l.limit))
 }
 
-func (c *chooser) group(of *Group) (*GroupPlan, error) {
-	base, err := c.state(of)
+func (l *groupLog) plan() (*GroupPlan, error) {
+	base, err := l.start()
 	if err != nil {
 		return nil, err
 	}
-	out := &GroupPlan{Name: of.Name, Checkpoint: base.Checkpoint, Letters: base.Letters, Applied: of.Applied,
+	out := &GroupPlan{Name: l.Name, Backup: l.From.Name, Checkpoint: base.Checkpoint, Letters: base.Letters, Applied: l.Applied,
 		LettersCopiedAt: base.Moment, Missing: base.Missing}
-	for next := base.Segments[0].First; next <= of.Applied; {
-		s := c.segmentWith(of, next)
+	for next := base.Segments[0].First; next <= l.Applied; {
+		s := l.segmentWith(next)
 		if s == nil {
-			return nil, c.gap(out, next)
+			return nil, gapError(out.Segments, next)
 		}
 		out.Segments = append(out.Segments, *s)
 		next = s.Last + 1
-		if s.Until > c.limit {
+		if s.Until > l.limit {
 			break
 		}
 	}
 	return out, nil
 }
 
-// gap returns the error for entries that retention deleted between two backups.
-func (c *chooser) gap(g *GroupPlan, next uint64) error {
+// gapError returns the error for entries that retention deleted between two backups. before are the segments up to the gap.
+func gapError(before []Segment, next uint64) error {
 	until := int64(0)
-	for _, s := range g.Segments {
+	for _, s := range before {
 		until = max(until, s.Until)
 	}
 	return fmt.Errorf("no backup contains entry %d: retention deleted it between two backups; you can restore up to %s",
@@ -200,12 +233,8 @@ func (c *chooser) gap(g *GroupPlan, next uint64) error {
 }
 
 // segmentWith returns the segment that contains entry and extends furthest, or nil.
-func (c *chooser) segmentWith(of *Group, entry uint64) (best *Segment) {
-	for _, m := range c.loaded {
-		g := m.group(of.Name, of.Born)
-		if g == nil {
-			continue
-		}
+func (l *groupLog) segmentWith(entry uint64) (best *Segment) {
+	for _, g := range l.records {
 		i := slices.IndexFunc(g.Segments, func(s Segment) bool { return s.Last >= entry })
 		if i >= 0 && g.Segments[i].First <= entry && (best == nil || g.Segments[i].Last > best.Last) {
 			best = &g.Segments[i]

@@ -23,5 +23,9 @@
 // Restore replays the entries after the checkpoint, up to the end or to a chosen time. A backup therefore
 // does not need a fresh checkpoint, and can read from any replica that has applied enough entries.
 //
+// A manifest lists only the broker groups that the cluster had. Which groups existed at a chosen time follows from the
+// neighboring manifests and from the topology in the meta group's log. Choose reads those, and the pure function Select
+// decides: a restore returns every group that existed then, or fails with a LackError.
+//
 // Run queries all broker groups concurrently, and then copies one object at a time.
 package backup

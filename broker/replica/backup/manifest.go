@@ -11,6 +11,7 @@ import (
 	"hash"
 	"io"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -139,6 +140,11 @@ func (m *Manifest) group(name string, born int64) *Group {
 		}
 	}
 	return nil
+}
+
+// Dropped returns the broker groups of m that the next backup does not have, usually because they were removed.
+func (m *Manifest) Dropped(next *Manifest) []Group {
+	return slices.DeleteFunc(slices.Clone(m.Groups), func(g Group) bool { return next.group(g.Name, g.Born) != nil })
 }
 
 // groupDir returns the directory of a group's objects.

@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -52,6 +53,7 @@ func Prune(ctx context.Context, s objects.Store, k RetentionPolicy, now time.Tim
 		return nil, err
 	}
 	out := &PruneResult{}
+	var dirs []string // of the deleted backups; no other backup names those of a broker group that was removed
 	for i, name := range list {
 		made, err := time.Parse(nameLayout, name)
 		if err != nil || i == len(list)-1 {
@@ -60,22 +62,29 @@ func Prune(ctx context.Context, s objects.Store, k RetentionPolicy, now time.Tim
 		if k.Newest > 0 && i >= len(list)-k.Newest || k.Age > 0 && now.Sub(made) <= k.Age {
 			continue
 		}
+		m, err := Load(ctx, s, name)
+		if err == nil {
+			dirs = m.appendDirs(dirs)
+		} else if !errors.Is(err, ErrDamaged) && !errors.Is(err, objects.ErrNotFound) {
+			return out, err
+		}
 		err = s.Delete(ctx, path.Join(backupsDir, name+manifestExt))
 		if err != nil {
 			return out, err
 		}
 		out.Deleted = append(out.Deleted, name)
 	}
-	return out, out.sweep(ctx, s, now)
+	return out, out.sweep(ctx, s, now, dirs)
 }
 
 // sweep deletes the objects that are still unreferenced after their grace period, and records newly
-// unreferenced ones.
-func (k *PruneResult) sweep(ctx context.Context, s objects.Store, now time.Time) error {
+// unreferenced ones. It looks for those in the directories of all backups, and in more.
+func (k *PruneResult) sweep(ctx context.Context, s objects.Store, now time.Time, more []string) error {
 	named, dirs, err := referenced(ctx, s)
 	if err != nil {
 		return err
 	}
+	dirs = slices.Compact(slices.Sorted(slices.Values(append(dirs, more...))))
 	notes, err := s.List(ctx, unreferencedDir)
 	if err != nil {
 		return err
@@ -167,10 +176,18 @@ func referenced(ctx context.Context, s objects.Store) (all map[string]bool, dirs
 		}
 		for _, o := range m.objects() {
 			all[o.Name] = true
-			if dir := path.Dir(o.Name); !slices.Contains(dirs, dir) {
-				dirs = append(dirs, dir)
-			}
 		}
+		dirs = m.appendDirs(dirs)
 	}
 	return all, dirs, err
+}
+
+// appendDirs appends the directories of the backup's objects that dirs does not have yet.
+func (m *Manifest) appendDirs(dirs []string) []string {
+	for _, o := range m.objects() {
+		if dir := path.Dir(o.Name); !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
 }

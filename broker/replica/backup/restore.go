@@ -1,14 +1,17 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"path/filepath"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/storage/objects"
 	"github.com/contrailmq/contrail/broker/storage/portable"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
@@ -19,8 +22,7 @@ import (
 type Target struct {
 	shard.Options
 	Members       []uint64
-	Rate          int64             // maximum read rate, in bytes per second; 0 means unlimited
-	DropTopics    []string          // see shard.RestoreInput.DropTopics
+	Topology      topology.Topology // the one with which the new cluster starts; see topology.Topology.Restored
 	ExtraIdentity string            // see shard.RestoreInput.ExtraIdentity
 	Progress      func(bytes int64) // optional progress callback
 }
@@ -30,8 +32,7 @@ type restoring struct {
 	store   objects.Store
 	from    *GroupPlan
 	to      *Target
-	limit   int64 // drop entries after this time, in Unix microseconds
-	pace    pace
+	limit   int64  // drop entries after this time, in Unix microseconds
 	seen    uint64 // last entry passed to the shard
 	sinkErr error  // error returned by the shard; not retried
 }
@@ -44,13 +45,18 @@ const maxTries = 3 // attempts to read an object
 // Restore builds a replica in to.Dir, which must be empty, and returns the end of its log. Each
 // node of the new cluster runs it with the same backup.
 func Restore(ctx context.Context, s objects.Store, c *RestorePlan, g *GroupPlan, to Target) (end shard.End, err error) {
-	r := &restoring{store: s, from: g, to: &to, limit: c.limit, pace: pace{rate: to.Rate}}
+	r := &restoring{store: s, from: g, to: &to, limit: c.limit}
 	if to.Progress == nil {
 		to.Progress = func(int64) {}
 	}
 	made := shard.RestoreInput{First: g.Segments[0].Segment, Entries: r.entries, Members: to.Members,
-		DropTopics: to.DropTopics, ExtraIdentity: to.ExtraIdentity, Incomplete: g.Missing != "",
+		Attributes: map[string]map[string]string{topology.Topic: nil}, ExtraIdentity: to.ExtraIdentity, Incomplete: g.Missing != "",
 		ExtraRetention: time.Since(time.UnixMicro(g.LettersCopiedAt)).Milliseconds()}
+	if g.Name == c.Meta && to.Topology.Version > 0 {
+		encoded := to.Topology.Encode()
+		made.Attributes[topology.Topic] = map[string]string{topology.Attribute: string(encoded)}
+		made.ExtraIdentity += fmt.Sprintf(" and topology %08x", crc32.ChecksumIEEE(encoded))
+	}
 	made.Checkpoint, err = r.checkpoint(ctx)
 	if err != nil {
 		return end, err
@@ -73,15 +79,11 @@ func Restore(ctx context.Context, s objects.Store, c *RestorePlan, g *GroupPlan,
 	return end, errors.Join(err, to.FS.SyncDir(to.Dir))
 }
 
-// reader wraps in to limit the read rate and report progress.
-func (p *pace) reader(ctx context.Context, in io.Reader, progress func(bytes int64)) io.Reader {
+// counted wraps in to report the size of each read to f, which may fail it.
+func counted(in io.Reader, f func(bytes int) error) io.Reader {
 	return readerFunc(func(b []byte) (int, error) {
 		n, err := in.Read(b)
-		progress(int64(n))
-		if waited := p.spend(ctx, n); waited != nil {
-			return n, waited
-		}
-		return n, err
+		return n, cmp.Or(f(n), err)
 	})
 }
 
@@ -92,8 +94,12 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 // readWithRetry reads an object, making up to maxTries attempts.
 func (r *restoring) readWithRetry(ctx context.Context, o Object, f func(io.Reader) error) (err error) {
+	progress := func(bytes int) error {
+		r.to.Progress(int64(bytes))
+		return ctx.Err()
+	}
 	for range maxTries {
-		err = read(ctx, r.store, o, func(in io.Reader) error { return f(r.pace.reader(ctx, in, r.to.Progress)) })
+		err = read(ctx, r.store, o, func(in io.Reader) error { return f(counted(in, progress)) })
 		if err == nil || ctx.Err() != nil || r.sinkErr != nil || errors.Is(err, errEnough) {
 			return err
 		}

@@ -86,6 +86,12 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	if len(m.Groups) == 0 {
 		return nil, errors.New("the cluster has stored nothing yet: there is nothing to back up")
 	}
+	if r.base != nil {
+		for _, g := range r.base.Dropped(m) {
+			o.Logf("broker group %s is no longer in the cluster; backup %s is the last that has it, up to %s", g.Name, r.base.Name,
+				formatTime(g.Moment))
+		}
+	}
 	err = r.trail(ctx, m)
 	if err == nil {
 		err = r.check(ctx, m)

@@ -3,9 +3,11 @@ package backup
 import (
 	"context"
 	"errors"
+	"io"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/storage/objects"
 )
 
 // ReplicaInventory lists the data that a replica can provide for a backup.
@@ -96,4 +98,25 @@ func (p *pace) spend(ctx context.Context, bytes int) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// Paced returns a store that reads at most rate bytes per second from s. A rate of 0 means no limit. It is not safe for
+// concurrent use.
+func Paced(s objects.Store, rate int64) objects.Store { return &pacedStore{s, pace{rate: rate}} }
+
+type pacedStore struct {
+	objects.Store
+	pace pace
+}
+
+// Get implements objects.Store.
+func (s *pacedStore) Get(ctx context.Context, name string, from, size int64) (io.ReadCloser, error) {
+	r, err := s.Store.Get(ctx, name, from, size)
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{counted(r, func(bytes int) error { return s.pace.spend(ctx, bytes) }), r}, nil
 }

@@ -189,20 +189,15 @@ func (r *run) putRows(ctx context.Context, name string, of TrailSlice) (o Object
 }
 
 // A TrailCopier downloads trail objects, one at a time.
-type TrailCopier struct {
-	store objects.Store
-	pace  pace
-}
+type TrailCopier struct{ store objects.Store }
 
 // NewTrailCopier returns a TrailCopier that reads at most rate bytes per second from s. A rate of 0 means no limit.
-func NewTrailCopier(s objects.Store, rate int64) *TrailCopier {
-	return &TrailCopier{store: s, pace: pace{rate: rate}}
-}
+func NewTrailCopier(s objects.Store, rate int64) *TrailCopier { return &TrailCopier{Paced(s, rate)} }
 
 // Copy writes a stored trail object to w and verifies it.
 func (c *TrailCopier) Copy(ctx context.Context, t *Trail, w io.Writer) error {
 	return read(ctx, c.store, t.Object, func(r io.Reader) error {
-		_, err := io.Copy(w, c.pace.reader(ctx, r, func(int64) {}))
+		_, err := io.Copy(w, r)
 		return err
 	})
 }

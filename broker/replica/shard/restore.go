@@ -32,8 +32,8 @@ type RestoreInput struct {
 	Letters        []string // paths of the files of retained messages to copy
 	ExtraRetention int64    // milliseconds added to dead-letter retention, for the time since the backup
 	Members        []uint64 // IDs of the new group's replicas
-	// DropTopics lists topics to drop because they describe the old cluster.
-	DropTopics []string
+	// Attributes replaces the attributes of the topics that describe the old cluster, by topic. nil drops the topic.
+	Attributes map[string]map[string]string
 	// ExtraIdentity describes any other restored data that must be identical on all replicas.
 	ExtraIdentity string
 	// Incomplete is set if the backup is known to lack messages. Consumers must then wait at the gap from the start.
@@ -44,6 +44,15 @@ type RestoreInput struct {
 func FirstCheckpoint() ([]byte, error) {
 	c := &checkpoint{Version: checkpointVersion}
 	return c.encode()
+}
+
+// CheckpointTopics returns the topics in a checkpoint file.
+func CheckpointTopics(file []byte) ([]catalog.Entry, error) {
+	c, err := decodeCheckpoint(file)
+	if err != nil {
+		return nil, err
+	}
+	return c.Topics, nil
 }
 
 // End describes the end of a log.
@@ -236,8 +245,7 @@ func (m *restorer) startNewGroup(end End) error {
 	if !m.Incomplete {
 		c.Floor = nil // the backup may lack messages that were deleted after the restored entry, which is not damage
 	}
-	c.Topics = slices.DeleteFunc(c.Topics, func(t catalog.Entry) bool { return slices.Contains(m.DropTopics, t.Name) })
-	c.Queues = slices.DeleteFunc(c.Queues, func(q queueEnd) bool { return slices.Contains(m.DropTopics, q.Topic) })
+	m.replaceAttributes(c)
 	c.Settings = withFork(slices.DeleteFunc(c.Settings, func(k catalog.Setting) bool { return k.Name == frozenSetting }), end)
 	b, err = c.encode()
 	if err != nil {
@@ -247,6 +255,18 @@ func (m *restorer) startNewGroup(end End) error {
 		Bootstrapped: len(m.Members) < 2}
 	return errors.Join(vfs.WriteFileAtomic(m.opts.FS, name, b),
 		statefile.WriteTwice(m.opts.FS, filepath.Join(m.opts.Dir, bootstrapFile), f))
+}
+
+func (m *restorer) replaceAttributes(c *checkpoint) {
+	for topic, attributes := range m.Attributes {
+		named := func(t catalog.Entry) bool { return t.Name == topic }
+		if attributes == nil {
+			c.Topics = slices.DeleteFunc(c.Topics, named)
+			c.Queues = slices.DeleteFunc(c.Queues, func(q queueEnd) bool { return q.Topic == topic })
+		} else if i := slices.IndexFunc(c.Topics, named); i >= 0 {
+			c.Topics[i].Attributes = attributes
+		}
+	}
 }
 
 // withFork returns sorted settings that record a fork at the end of the restored log. Its time is that of the last entry, because

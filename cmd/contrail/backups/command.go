@@ -178,6 +178,8 @@ type listEntry struct {
 	Groups  int    `json:"brokerGroups"`
 	Bytes   int64  `json:"bytes"`
 	Error   string `json:"error,omitempty"`
+	// LastWith lists the broker groups that the next backup does not have, usually because they were removed.
+	LastWith []string `json:"lastWith,omitempty"`
 }
 
 func (p *storeFlags) list(cmd *cobra.Command, location string) error {
@@ -190,18 +192,24 @@ func (p *storeFlags) list(cmd *cobra.Command, location string) error {
 		return err
 	}
 	all := []listEntry{}
+	var previous *backup.Manifest // of the last entry in all; nil if that is unreadable
 	for _, name := range names {
 		l := listEntry{Name: name}
 		m, err := backup.Load(cmd.Context(), store, name)
 		if err != nil {
 			l.Error = err.Error()
 		} else {
-			l = listEntry{name, m.Cluster, formatTime(m.Moment()), len(m.Groups), m.Bytes(), ""}
+			l = listEntry{Name: name, Cluster: m.Cluster, Until: formatTime(m.Moment()), Groups: len(m.Groups), Bytes: m.Bytes()}
 			if err := m.Incomplete(); err != nil {
 				l.Error = "incomplete: " + err.Error()
 			}
 		}
-		all = append(all, l)
+		if previous != nil && m != nil {
+			for _, g := range previous.Dropped(m) {
+				all[len(all)-1].LastWith = append(all[len(all)-1].LastWith, g.Name)
+			}
+		}
+		all, previous = append(all, l), m
 	}
 	switch p.output {
 	case "json":
@@ -220,7 +228,11 @@ func (p *storeFlags) list(cmd *cobra.Command, location string) error {
 			fmt.Fprintf(t, "%s\t%s\n", l.Name, l.Error)
 			continue
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", l.Name, l.Cluster, l.Until, size(l.Bytes))
+		note := ""
+		if len(l.LastWith) > 0 {
+			note = "\tlast backup with " + strings.Join(l.LastWith, ", ")
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s%s\n", l.Name, l.Cluster, l.Until, size(l.Bytes), note)
 	}
 	return t.Flush()
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
-	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/storage/objects"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
@@ -47,7 +47,7 @@ func Restore(load func() (config.Config, error)) *cobra.Command {
 				return err
 			}
 			r := &restorer{out: cmd.OutOrStdout()}
-			r.rate, err = p.rateLimit()
+			rate, err := p.rateLimit()
 			if err == nil {
 				r.conf, err = load()
 			}
@@ -58,6 +58,7 @@ func Restore(load func() (config.Config, error)) *cobra.Command {
 				r.store, err = openStore(cmd, args[0])
 			}
 			if err == nil {
+				r.store = backup.Paced(r.store, rate)
 				r.plan, err = backup.Choose(cmd.Context(), r.store, at)
 			}
 			if err != nil {
@@ -94,11 +95,12 @@ type restorer struct {
 	conf    config.Config
 	store   objects.Store
 	plan    *backup.RestorePlan
-	rate    int64
 	meter   backup.ProgressMeter
 	trail   bool // whether the trail is restored too
 	until   clickhouse.Until
 	standby bool
+
+	topology topology.Topology // the one with which the restored cluster starts
 }
 
 func (r *restorer) setStandby(standby bool) error {
@@ -184,6 +186,9 @@ func (r *restorer) run(cmd *cobra.Command) error {
 			return fmt.Errorf("broker group %s: %w; empty %s before you try again", r.plan.Groups[i].Name, err, dir)
 		}
 	}
+	if err := r.saveTopology(); err != nil {
+		return fmt.Errorf("topology: %w; empty %s before you try again", err, dir)
+	}
 	err = r.restoreTrail(cmd.Context())
 	if err != nil {
 		return fmt.Errorf("trail: %w; empty %s before you try again", err, dir)
@@ -230,35 +235,6 @@ func abbreviate(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// checkGroups checks that this node is an initial member and that every broker group in the backup
-// is configured.
-func (r *restorer) checkGroups() error {
-	configured := []string{r.conf.Broker}
-	if c := &r.conf.Replication; c.On() {
-		configured = c.Groups()
-		if !slices.Contains(c.InitialMembers(), c.ID) && !r.standby {
-			return fmt.Errorf("node %d is not one of the initial members %v (replication.founders), so it cannot be restored; start it with an empty data directory and add it to the cluster",
-				c.ID, c.InitialMembers())
-		}
-	}
-	var inBackup []string
-	for _, g := range r.plan.Groups {
-		inBackup = append(inBackup, g.Name)
-	}
-	for _, name := range inBackup {
-		if !slices.Contains(configured, name) {
-			return fmt.Errorf("the backup has broker groups %s, but the configuration has %s; configure every broker group in the backup (broker or replication.nodes[].brokers)",
-				strings.Join(inBackup, ", "), strings.Join(configured, ", "))
-		}
-	}
-	for _, name := range configured {
-		if !slices.Contains(inBackup, name) {
-			fmt.Fprintf(r.out, "broker group %s is not in the backup and will start empty\n", name)
-		}
-	}
-	return nil
-}
-
 // members returns the IDs of the nodes that hold a replica of each broker group.
 func (r *restorer) members() []uint64 {
 	if c := &r.conf.Replication; c.On() {
@@ -283,13 +259,16 @@ func (r *restorer) group(cmd *cobra.Command, g *backup.GroupPlan) error {
 	end, err := backup.Restore(cmd.Context(), r.store, r.plan, g, backup.Target{
 		Options: shard.Options{FS: vfs.OS{}, Dir: filepath.Join(r.conf.Dir, g.Name, "log"), ID: id, Mirror: r.standby,
 			SegmentBytes: int64(r.conf.Log.SegmentBytes)},
-		Members: r.members(), Rate: r.rate, DropTopics: []string{meta.TopologyTopic}, ExtraIdentity: extraIdentity, Progress: r.meter.Add,
+		Members: r.members(), Topology: r.topology, ExtraIdentity: extraIdentity, Progress: r.meter.Add,
 	})
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(r.out, "broker group %s: restored up to log entry %d in %s\n", g.Name, end.Index,
 		time.Since(start).Round(time.Millisecond))
+	if g.Backup < r.plan.Backup {
+		fmt.Fprintf(r.out, "broker group %s is not in backup %s, so it comes from backup %s\n", g.Name, r.plan.Backup, g.Backup)
+	}
 	if g.Missing != "" {
 		fmt.Fprintf(r.out, "warning: this backup is incomplete: %s; to restore an earlier backup, find its time with contrail backup list and pass it to --to\n", g.Missing)
 	}

@@ -2,13 +2,16 @@ package backups
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/replica/backup"
+	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
@@ -108,5 +111,33 @@ func TestLocationWithoutBackups(t *testing.T) {
 			!strings.Contains(err.Error(), "bakcups") {
 			t.Errorf("%s: %v", part, err)
 		}
+	}
+}
+
+// The node's copy of the topology keeps removed and added groups, and nothing about the old nodes.
+func TestRestoredTopology(t *testing.T) {
+	plan := &backup.RestorePlan{Meta: "broker-a", Groups: []backup.GroupPlan{{Name: "broker-a"}, {Name: "added"}},
+		Topology: topology.Topology{Version: 7, Leaders: map[string]uint64{"broker-a": 2}, Drained: map[uint64]topology.Drain{1: {}},
+			Groups:  []topology.Group{{Name: "added", InitialMembers: []uint64{4}, Addrs: map[uint64]string{1: "old:1"}}},
+			Retired: map[string]topology.Retirement{"broker-b": {Since: 1, Removed: true}}}}
+	r := &restorer{out: io.Discard, conf: config.Default(), plan: plan}
+	r.conf.Dir = t.TempDir()
+	if err := r.checkGroups(); err == nil {
+		t.Error("a node without replication accepted two broker groups")
+	}
+	brokers := map[string]string{"added": "", "broker-a": "", "broker-b": ""}
+	r.conf.Replication.Nodes, r.conf.Replication.ID = []config.ReplicationNode{{ID: 1, Brokers: brokers}}, 1
+	if err := r.checkGroups(); err == nil {
+		t.Error("the configuration may make another group the meta group")
+	}
+	delete(brokers, "added")
+	var saved meta.TopologyStore
+	if err := errors.Join(r.checkGroups(), r.saveTopology(), saved.Load(r.conf.Dir)); err != nil {
+		t.Fatal(err)
+	}
+	want := topology.Topology{Version: 7, Retired: plan.Topology.Retired,
+		Groups: []topology.Group{{Name: "added", InitialMembers: []uint64{1}, Addrs: map[uint64]string{}, Done: true}}}
+	if got := saved.Newest.Load().Encode(); !bytes.Equal(got, want.Encode()) {
+		t.Errorf("got %s, want %s", got, want.Encode())
 	}
 }

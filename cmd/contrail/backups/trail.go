@@ -41,7 +41,7 @@ func (r *restorer) restoreTrail(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	copier := backup.NewTrailCopier(r.store, r.rate)
+	copier := backup.NewTrailCopier(r.store, 0) // the store limits the rate
 	plan := replicas.Import{Until: r.until}
 	for i := range r.plan.Trail {
 		t := &r.plan.Trail[i]

@@ -1,0 +1,84 @@
+package backups
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/contrailmq/contrail/broker/cluster/meta"
+	"github.com/contrailmq/contrail/broker/replica/topology"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+)
+
+// checkGroups checks that this node is an initial member and that it will run every broker group in the backup. It sets the
+// topology with which the node starts.
+func (r *restorer) checkGroups() error {
+	c := &r.conf.Replication
+	configured := []string{r.conf.Broker}
+	if c.On() {
+		configured = c.Groups()
+		if !slices.Contains(c.InitialMembers(), c.ID) && !r.standby {
+			return fmt.Errorf("node %d is not one of the initial members %v (replication.founders), so it cannot be restored; start it with an empty data directory and add it to the cluster",
+				c.ID, c.InitialMembers())
+		}
+	}
+	r.topology = r.plan.Topology.Restored(configured, r.members())
+	if !c.On() || r.standby { // a single node runs no added group, and a standby gets the addresses from its own site
+		r.topology.Groups = nil
+	}
+	running := slices.DeleteFunc(slices.Clone(configured), func(name string) bool { return r.topology.Retired[name].Removed })
+	for _, g := range r.topology.Groups {
+		running = append(running, g.Name)
+	}
+	var inBackup []string
+	for _, g := range r.plan.Groups {
+		inBackup = append(inBackup, g.Name)
+	}
+	if slices.ContainsFunc(inBackup, func(name string) bool { return !slices.Contains(running, name) }) {
+		return fmt.Errorf("the backup has broker groups %s, but the configuration has %s; configure every broker group in the backup (broker or replication.nodes[].brokers)",
+			strings.Join(inBackup, ", "), strings.Join(configured, ", "))
+	}
+	if r.plan.Meta != "" && configured[0] != r.plan.Meta && !r.standby {
+		return fmt.Errorf("broker group %s stores the cluster's topology, users and rules, so its name must sort first in the configuration; leave %s out of replication.nodes[].brokers",
+			r.plan.Meta, configured[0])
+	}
+	r.describeGroups(running, inBackup)
+	return nil
+}
+
+// describeGroups prints each broker group that does not simply continue as the configuration lists it.
+func (r *restorer) describeGroups(running, inBackup []string) {
+	for _, name := range running {
+		if !slices.Contains(inBackup, name) {
+			fmt.Fprintf(r.out, "broker group %s is not in the backup and will start empty\n", name)
+		}
+	}
+	for _, g := range r.topology.Groups {
+		fmt.Fprintf(r.out, "broker group %s is not in the configuration; it stays an added group, and the nodes choose its port\n", g.Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.topology.Retired)) {
+		if r.topology.Retired[name].Removed {
+			fmt.Fprintf(r.out, "broker group %s was removed before that time and stays removed\n", name)
+		} else {
+			fmt.Fprintf(r.out, "broker group %s stays retired; to send to it again, run contrail cluster retire-group --undo %[1]s\n", name)
+		}
+	}
+}
+
+// saveTopology writes the node's copy of the topology, from which it learns that a broker group is removed before it opens
+// any group.
+func (r *restorer) saveTopology() error {
+	p := r.topology
+	if r.standby { // version 0 yields to the one in the primary's log
+		p = topology.Topology{Retired: p.Retired}
+	}
+	if len(p.Retired) == 0 && len(p.Groups) == 0 {
+		return nil
+	}
+	var saved meta.TopologyStore
+	if err := saved.Load(r.conf.Dir); err != nil {
+		return err
+	}
+	return saved.Update(vfs.OS{}, p)
+}
