@@ -19,7 +19,7 @@ const program = "cmd/contrail"
 var programParts = []string{
 	// Settings, and the parts of a server that depend on them.
 	"internal/terminal", "internal/certs", "internal/config", "internal/cluster",
-	"internal/sso", "internal/provision",
+	"internal/sso", "internal/provision", "internal/keyring", "internal/starts",
 	// What the commands share.
 	"internal/status", "internal/apiclient", "internal/brief", "internal/connect", "internal/mcpserver", "internal/cli",
 	// The commands that run no node, by subject.
@@ -34,13 +34,12 @@ var programParts = []string{
 
 // subjectImports lists the only parts that import a package of commands, apart from main.
 var subjectImports = map[string][]string{
-	"replays":       {"dlq"},                               // describes the errors of dead letters
-	"diagnose":      {"resources"},                         // changes what is expected of a group
-	"migration":     {"resources"},                         // describes topics and groups
-	"manifests":     {"resources", "alerting", "diagnose"}, // its file has a section for each
-	"offline":       {"manifests"},                         // checks a node's definitionsFile
-	"serve":         {"manifests"},                         // loads it
-	"internal/node": {"messages", "backups"},               // sends the console's messages, and notices an unfinished restore
+	"replays":   {"dlq"},                               // describes the errors of dead letters
+	"diagnose":  {"resources"},                         // changes what is expected of a group
+	"migration": {"resources"},                         // describes topics and groups
+	"manifests": {"resources", "alerting", "diagnose"}, // its file has a section for each
+	"offline":   {"manifests"},                         // checks a node's definitionsFile
+	"serve":     {"manifests"},                         // loads it
 }
 
 // nodeUsers lists the parts that may import the server. Tests may run a node anywhere above it.

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"cmp"
+	"errors"
 	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
@@ -68,3 +69,6 @@ func (r *Receiver) intervals() (wait, every time.Duration, err error) {
 	}
 	return wait, every, err
 }
+
+// ErrNoReceiver means that no receiver has the requested name.
+var ErrNoReceiver = errors.New("no such receiver")

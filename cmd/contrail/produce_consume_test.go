@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
+	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -64,7 +65,7 @@ func newShell(t *testing.T) shell {
 // A produced message is reported with its queue and offset, and is consumed with all its attributes.
 func TestProduceAndConsume(t *testing.T) {
 	s := newShell(t)
-	var at messages.Stored
+	var at client.Stored
 	printed := s.ok("", "produce", "shipments", "three boxes", "--key", "s-1 s-2", "--tag", "fragile", "--property",
 		"to=Zürich=HB", "--output", "json")
 	if err := json.Unmarshal([]byte(printed), &at); err != nil || len(at.ID) != 32 || at.BrokerGroup != "broker-a" {
@@ -137,7 +138,7 @@ func TestProduceLines(t *testing.T) {
 		t.Errorf("--from -500 did not print the last 500 messages in order: %.200q", all)
 	}
 	long := strings.Repeat("x", 4<<20+1)
-	endless := strings.Repeat("y", messages.MaxBodyBytes+9)
+	endless := strings.Repeat("y", client.MaxBodyBytes+9)
 	out, stderr, err = s.run("a\n"+long+"\nb\n"+endless+"\nc", "produce", "shipments", "--tag", "some")
 	if err == nil || err.Error() != "2 of 5 messages not stored" || strings.Count(out, "\n") != 3 ||
 		!strings.Contains(stderr, "line 2: the message is illegal") || !strings.Contains(stderr, "4194305") ||

@@ -188,3 +188,6 @@ func (c *errorLogger) Handle(err error) {
 	c.log.Warn("telemetry export failed; further errors are not logged for a minute",
 		"err", err)
 }
+
+// FlushTimeout limits how long shutdown waits for each OTLP receiver, to leave time for client requests.
+const FlushTimeout = 2 * time.Second

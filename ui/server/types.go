@@ -38,7 +38,6 @@ const (
 
 var (
 	ErrNoAccess      = call.ErrNoAccess
-	ErrNoReceiver    = call.ErrNoReceiver
 	ErrNoReport      = call.ErrNoReport
 	ErrProviderDown  = call.ErrProviderDown
 	ErrTooManyGroups = call.ErrTooManyGroups

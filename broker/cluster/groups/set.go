@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/cluster/meta"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/protocol/grpcapi"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
@@ -22,11 +23,13 @@ type Set struct {
 	Dir          string // the data directory
 	SegmentBytes int64
 	// Mapped is true if a single node advertises an address that it may not be able to dial, as inside a container.
-	Mapped bool
-	Site   *site.Agent // nil without site settings
-	Net    *Network    // nil on a single node
-	Log    *slog.Logger
+	Mapped     bool
+	HasStandby bool        // whether the cluster is one of two sites
+	Site       *site.Agent // nil without site settings
+	Net        *Network    // nil on a single node
+	Log        *slog.Logger
 
+	Mapping PortMapping
 	Topo    meta.TopologyStore
 	Started atomic.Bool // set once the broker role has started
 
@@ -191,3 +194,9 @@ func (s *Set) GRPCMembers() []*grpcapi.Member {
 	}
 	return members
 }
+
+// LeadsMeta reports whether this node leads the meta group, and so does the work that only one node may do.
+func (s *Set) LeadsMeta() bool { return s.Meta().Svc.Leads() }
+
+// OwnClient returns a client of this node's own broker port.
+func (s *Set) OwnClient() admin.Client { return admin.Client{Addr: s.OwnAddr()} }

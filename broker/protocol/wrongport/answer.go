@@ -157,3 +157,14 @@ func (g *Guide) Reject(w http.ResponseWriter, r *http.Request, at Port) {
 	w.Header().Set("Grpc-Status", strconv.Itoa(int(codes.Unimplemented)))
 	w.Header().Set("Grpc-Message", text)
 }
+
+// Redirecting returns h, except that it rejects the requests that belong on the port other.
+func (g *Guide) Redirecting(h http.Handler, at, other Port) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && PortOf(r.URL.Path) == other {
+			g.Reject(w, r, at)
+			return
+		}
+		h.ServeHTTP(w, r)
+	})
+}

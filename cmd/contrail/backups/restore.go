@@ -114,10 +114,6 @@ func (r *restorer) setStandby(standby bool) error {
 	return nil
 }
 
-// Unfinished is the name of a marker file that exists in the data directory during a restore. It
-// keeps a node from starting with partial data.
-const Unfinished = "restoring"
-
 // ignoredFiles may exist in a directory that counts as empty: the node's lock file, the key that encrypts user secrets,
 // and the engine's cache under its usual names. The volume may have been prepared with another CONTRAIL_CACHE.
 var ignoredFiles = []string{"LOCK", "receipts.key", "receipts.key.copy", "receipts.old.key", "cache", ".cache"}
@@ -174,7 +170,7 @@ func (r *restorer) run(cmd *cobra.Command) error {
 		err = fmt.Errorf("not enough disk space: %s has %s free, but the log needs %s", dir, size(free), size(need))
 	}
 	if err == nil {
-		err = vfs.WriteFileAtomic(disk, filepath.Join(dir, Unfinished), []byte(r.plan.Backup+"\n"))
+		err = vfs.WriteFileAtomic(disk, filepath.Join(dir, backup.Unfinished), []byte(r.plan.Backup+"\n"))
 	}
 	if err != nil {
 		return err
@@ -198,7 +194,7 @@ func (r *restorer) run(cmd *cobra.Command) error {
 			return err
 		}
 	}
-	err = errors.Join(chownToDirOwner(dir), disk.Remove(filepath.Join(dir, Unfinished)), disk.SyncDir(dir))
+	err = errors.Join(chownToDirOwner(dir), disk.Remove(filepath.Join(dir, backup.Unfinished)), disk.SyncDir(dir))
 	if err != nil {
 		return err
 	}
@@ -219,7 +215,7 @@ func checkEmpty(dir string) error {
 		return err
 	}
 	names = slices.DeleteFunc(names, func(n string) bool { return countsAsEmpty(dir, n) })
-	if slices.Contains(names, Unfinished) {
+	if slices.Contains(names, backup.Unfinished) {
 		return fmt.Errorf("a restore into %s was interrupted; empty the directory first", dir)
 	}
 	if len(names) > 0 {

@@ -19,7 +19,7 @@ import (
 func TestRestoreRequiresEmptyDirectory(t *testing.T) {
 	for name, wantErr := range map[string]string{
 		"": "", "lost+found": "", "LOCK": "", "receipts.key": "", "broker-a": "is not empty (broker-a)",
-		Unfinished: "was interrupted; empty the directory",
+		backup.Unfinished: "was interrupted; empty the directory",
 	} {
 		dir := t.TempDir()
 		if name != "" {

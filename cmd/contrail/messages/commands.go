@@ -10,13 +10,24 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/client"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 )
 
 // clusterFlags registers the flags used to locate a topic.
-func clusterFlags(c *cobra.Command, to *Cluster) {
-	to.view = &connect.View{}
-	to.view.Declare(c, &to.Broker)
+func clusterFlags(c *cobra.Command, to *client.Cluster) {
+	view := &connect.View{}
+	view.Declare(c, &to.Broker)
+	to.Lookup = func(topic string) (groups []inspect.BrokerGroup, has map[string]catalog.Topic, err error) {
+		if groups, err = view.BrokerGroups(to.Broker); err == nil && view.Team() {
+			// The broker port would require Get on the topic, which a producer or a consumer need not have. If the console does
+			// not show the topic, the broker port's response tells why.
+			has, _, _ = connect.Settings[catalog.Topic](view, "/api/v1/topics/", topic)
+		}
+		return groups, has, err
+	}
 	c.Flags().StringVar(&to.NameServer, "name-server", "",
 		"find the topic's brokers through this name server instead of --broker")
 }
@@ -92,7 +103,7 @@ func topicAnd(more int) cobra.PositionalArgs {
 }
 
 // parseDeliveryTime sets d's delivery time from the --delay and --at flags.
-func parseDeliveryTime(d *Draft, delay, at string, now time.Time) (err error) {
+func parseDeliveryTime(d *client.Draft, delay, at string, now time.Time) (err error) {
 	if delay != "" && at != "" {
 		return errors.New("pass --delay or --at, not both")
 	}

@@ -9,12 +9,13 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
 // Consume prints the messages of a topic.
 type Consume struct {
-	Cluster
+	client.Cluster
 	Topic    string
 	From     string
 	Group    string // if empty, messages are read without being consumed
@@ -32,7 +33,7 @@ type Consume struct {
 // none left.
 func (c *Consume) Run(ctx context.Context) error {
 	p := &printer{out: c.Out, warnings: c.Err, terminal: terminal.Is(c.Out)}
-	from, err := ParseStart(c.From, time.Now())
+	from, err := client.ParseStart(c.From, time.Now())
 	if err != nil {
 		return fmt.Errorf("--from %q: %w", c.From, err)
 	}
@@ -45,7 +46,7 @@ func (c *Consume) Run(ctx context.Context) error {
 	if c.Count < 0 {
 		return fmt.Errorf("invalid --count %d: must be positive, or 0 for no limit", c.Count)
 	}
-	f := Filter{Tags: tags(c.Tag), Key: c.Key}
+	f := client.Filter{Tags: tags(c.Tag), Key: c.Key}
 	if c.Group != "" {
 		err = c.consumeAsGroup(ctx, p, from, f)
 	} else {
@@ -67,14 +68,14 @@ func tags(text string) (all []string) {
 	return all
 }
 
-func (c *Consume) browse(ctx context.Context, p *printer, from Start, f Filter) error {
-	t, err := NewTail(c.Cluster, c.Topic, from, f)
+func (c *Consume) browse(ctx context.Context, p *printer, from client.Start, f client.Filter) error {
+	t, err := client.NewTail(c.Cluster, c.Topic, from, f)
 	if err != nil {
 		return err
 	}
 	defer t.Close()
 	var outputErr error
-	handle := func(m *Message) bool {
+	handle := func(m *client.Message) bool {
 		outputErr = p.print(m)
 		c.printed++
 		return outputErr == nil && c.printed != c.Count
@@ -87,7 +88,7 @@ func (c *Consume) browse(ctx context.Context, p *printer, from Start, f Filter) 
 	return errors.Join(outputErr, err)
 }
 
-func (c *Consume) consumeAsGroup(ctx context.Context, p *printer, from Start, f Filter) error {
+func (c *Consume) consumeAsGroup(ctx context.Context, p *printer, from client.Start, f client.Filter) error {
 	switch {
 	case c.Key != "":
 		return errors.New("--key cannot be used with --group: the group would lose the messages that are not printed")
@@ -95,7 +96,7 @@ func (c *Consume) consumeAsGroup(ctx context.Context, p *printer, from Start, f 
 		return fmt.Errorf("--from %s cannot be used with --group: a new group starts at the beginning or the end; use contrail group reset-offset to move it",
 			c.From)
 	}
-	m, err := Join(c.Cluster, c.Group, c.Topic, from.End, f)
+	m, err := client.Join(c.Cluster, c.Group, c.Topic, from.End, f)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/contrailmq/contrail/broker/base/format"
+	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
@@ -76,7 +77,7 @@ func parseFormat(format string) (all []formatPart, err error) {
 }
 
 // print writes one message in a single Write call.
-func (p *printer) print(m *Message) (err error) {
+func (p *printer) print(m *client.Message) (err error) {
 	body, note := p.inflater.OriginalBody(m.View)
 	if note != "" {
 		fmt.Fprintf(p.warnings, "message %q: the body is %s\n", idOf(m), note)
@@ -95,7 +96,7 @@ func (p *printer) print(m *Message) (err error) {
 	return err
 }
 
-func (p *printer) appendPart(b []byte, at formatPart, m *Message, body []byte) []byte {
+func (p *printer) appendPart(b []byte, at formatPart, m *client.Message, body []byte) []byte {
 	if at.field == 0 {
 		return append(b, at.text...)
 	}
@@ -143,7 +144,7 @@ func (p *printer) appendPart(b []byte, at formatPart, m *Message, body []byte) [
 func readable(b []byte) bool { return utf8.Valid(b) && bytes.IndexByte(b, 0) < 0 }
 
 // idOf returns the ID assigned by the producer, or the offset-based ID if there is none.
-func idOf(m *Message) string {
+func idOf(m *client.Message) string {
 	if id := message.Property(m.Properties(), message.PropUniqKey); id != nil {
 		return string(id)
 	}
@@ -151,7 +152,7 @@ func idOf(m *Message) string {
 }
 
 // userProperties returns m's properties, excluding those reserved by RocketMQ.
-func userProperties(m *Message) map[string]string {
+func userProperties(m *client.Message) map[string]string {
 	all := message.PropertyMap(m.Properties())
 	for name := range all {
 		if message.Reserved[name] {
@@ -186,7 +187,7 @@ type Line struct {
 	BodyNote    string            `json:"bodyNote,omitempty"`   // how the body differs from the one that was sent
 }
 
-func appendJSON(b []byte, m *Message, body []byte, note string) ([]byte, error) {
+func appendJSON(b []byte, m *client.Message, body []byte, note string) ([]byte, error) {
 	l := Line{ID: idOf(m), Topic: string(m.Topic()), BrokerGroup: m.BrokerGroup, Queue: m.QueueID(),
 		Offset: m.QueueOffset(), BornAt: m.BornTime(), StoredAt: m.StoreTime(),
 		Keys: slices.Collect(message.Keys(string(message.Property(m.Properties(), message.PropKeys)))),

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
@@ -23,8 +24,14 @@ func TestPrintDecompressesBody(t *testing.T) {
 		}
 		var out, warnings strings.Builder
 		p := &printer{out: &out, warnings: &warnings}
-		if err := p.print(&Message{View: v}); err != nil || !strings.Contains(out.String(), want) {
+		if err := p.print(&client.Message{View: v}); err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("got %q, %v; want %s", &out, err, want)
 		}
+	}
+}
+
+func TestReadable(t *testing.T) {
+	if readable([]byte("a\x00")) || readable([]byte("\xff")) || !readable([]byte("Zürich\x1b")) {
+		t.Error("readable does not distinguish text from binary data")
 	}
 }

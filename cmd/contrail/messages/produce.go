@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/format"
+	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
@@ -20,9 +21,9 @@ const producerGroup = "contrail-produce"
 
 // Produce sends messages from the command line, a file or standard input.
 type Produce struct {
-	Cluster
+	client.Cluster
 	Topic string
-	Draft
+	client.Draft
 	Body     string
 	File     string // file that holds the body; "-" reads In; if empty, Body is used
 	Lines    bool   // send each line of In as a message, ignoring Body and File
@@ -49,11 +50,11 @@ func (p *Produce) Run(ctx context.Context) error {
 	if len(body) == 0 {
 		return errors.New("the body is empty; RocketMQ consumers require at least 1 byte")
 	}
-	s, err := Send(p.Cluster, p.Topic, producerGroup, p.Draft, body)
+	s, err := client.Send(p.Cluster, p.Topic, producerGroup, p.Draft, body)
 	if err != nil {
 		return err
 	}
-	return p.printOutcome(&Outcome{Stored: s})
+	return p.printOutcome(&client.Outcome{Stored: s})
 }
 
 func (p *Produce) readBody() ([]byte, error) {
@@ -70,9 +71,9 @@ func (p *Produce) readBody() ([]byte, error) {
 		defer f.Close()
 		from = f
 	}
-	b, err := io.ReadAll(io.LimitReader(from, MaxBodyBytes+1))
-	if err == nil && len(b) > MaxBodyBytes {
-		err = fmt.Errorf("the file exceeds the maximum body size of %d bytes", MaxBodyBytes)
+	b, err := io.ReadAll(io.LimitReader(from, client.MaxBodyBytes+1))
+	if err == nil && len(b) > client.MaxBodyBytes {
+		err = fmt.Errorf("the file exceeds the maximum body size of %d bytes", client.MaxBodyBytes)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--file %s: %w", p.File, err)
@@ -82,7 +83,7 @@ func (p *Produce) readBody() ([]byte, error) {
 
 // lines sends each input line as a message, and collects responses whenever no input is ready.
 func (p *Produce) lines(ctx context.Context) error {
-	producer, err := NewProducer(p.Cluster, p.Topic, producerGroup, p.Draft, p.reportLine)
+	producer, err := client.NewProducer(p.Cluster, p.Topic, producerGroup, p.Draft, p.reportLine)
 	if err != nil {
 		return err
 	}
@@ -113,7 +114,7 @@ func (p *Produce) lines(ctx context.Context) error {
 		case l.err != nil:
 			for producer.AwaitNext() { // drain first, so that outcomes are reported in line order
 			}
-			p.reportLine(&Outcome{Line: l.n, Err: l.err})
+			p.reportLine(&client.Outcome{Line: l.n, Err: l.err})
 		case len(l.body) == 0:
 			p.empty++
 		default:
@@ -125,7 +126,7 @@ func (p *Produce) lines(ctx context.Context) error {
 }
 
 // nextLine returns the next input line. While none is ready, it collects outstanding responses.
-func nextLine(ctx context.Context, producer *Producer, all <-chan line) (l line, more bool, err error) {
+func nextLine(ctx context.Context, producer *client.Producer, all <-chan line) (l line, more bool, err error) {
 	for {
 		select {
 		case l, more = <-all:
@@ -144,7 +145,7 @@ func nextLine(ctx context.Context, producer *Producer, all <-chan line) (l line,
 	}
 }
 
-func (p *Produce) finish(producer *Producer) {
+func (p *Produce) finish(producer *client.Producer) {
 	for producer.AwaitNext() {
 	}
 	if p.progress {
@@ -174,7 +175,7 @@ func (p *Produce) finalError(stopped error) error {
 }
 
 // reportLine reports the outcome for one line.
-func (p *Produce) reportLine(o *Outcome) {
+func (p *Produce) reportLine(o *client.Outcome) {
 	p.sent++
 	if o.Err != nil {
 		p.failed++
@@ -196,7 +197,7 @@ func (p *Produce) reportLine(o *Outcome) {
 
 const progressInterval = 200 * time.Millisecond
 
-func (p *Produce) printOutcome(o *Outcome) error {
+func (p *Produce) printOutcome(o *client.Outcome) error {
 	if p.JSON {
 		return json.NewEncoder(p.Out).Encode(o)
 	}
@@ -246,14 +247,14 @@ func readLines(ctx context.Context, from io.Reader, all chan<- line) {
 	}
 }
 
-var errLineTooLong = fmt.Errorf("the body exceeds the maximum size of %d bytes", MaxBodyBytes)
+var errLineTooLong = fmt.Errorf("the body exceeds the maximum size of %d bytes", client.MaxBodyBytes)
 
 // readLine returns the next line without its trailing \n or \r\n.
 func readLine(r *bufio.Reader) (body []byte, err error) {
 	long := false
 	for {
 		part, err := r.ReadSlice('\n')
-		long = long || len(body)+len(part) > MaxBodyBytes+2
+		long = long || len(body)+len(part) > client.MaxBodyBytes+2
 		if !long {
 			body = append(body, part...)
 		}

@@ -264,7 +264,7 @@ func TestReceiver(c *call.Call, in *receiverPath, _ *api.None) (*api.None, error
 	err := c.TestReceiver(ctx, name, c.Actor())
 	c.LogAction("test receiver", err, "name", name)
 	switch {
-	case errors.Is(err, call.ErrNoReceiver):
+	case errors.Is(err, policy.ErrNoReceiver):
 		return nil, call.NotFound("no such receiver", name)
 	case err != nil:
 		return nil, &call.Problem{Status: http.StatusBadGateway, Title: "the test notification was not delivered",

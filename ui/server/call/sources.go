@@ -73,9 +73,6 @@ type Consumers interface {
 	RunningInfo(a *api.AskRunning) ([]byte, error)
 }
 
-// ErrNoReceiver is returned by Options.TestReceiver for an unknown name.
-var ErrNoReceiver = errors.New("no such receiver")
-
 // Alerts provides the state of the built-in alert engine. engine.Runner implements it.
 type Alerts interface {
 	View() *engine.View

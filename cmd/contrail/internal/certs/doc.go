@@ -5,5 +5,5 @@
 // together, so a handshake never sees a certificate with the wrong key. If the files are invalid, the Source keeps what
 // it has and reports the problem in its Status. A reload affects only later handshakes.
 //
-// The package starts no goroutines. A Source is safe for concurrent use.
+// Set.Watch starts the only goroutine. A Source is safe for concurrent use.
 package certs

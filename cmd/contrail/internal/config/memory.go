@@ -74,3 +74,24 @@ func (c *Config) checkMemory() error {
 	}
 	return nil
 }
+
+// Shares of the broker's memory for work that is not counted in memory.Limits.
+const (
+	trailBlocksPercent = 6 // for the blocks of all shippers
+	minTrailBlock      = 2 << 20
+	maxTrailBlock      = 64 << 20
+	// memoryPerHeavyQuery is the broker memory required per concurrent reconciliation or review. The query itself uses
+	// less than half of it.
+	memoryPerHeavyQuery = 350 << 20
+)
+
+// TrailBlockBytes returns the size at which a shipper writes its block. Each broker group has a shipper for each
+// replica of the trail.
+func (b MemoryBudget) TrailBlockBytes(shippers int) int {
+	return min(max(int(b.Broker)/100*trailBlocksPercent/max(shippers, 1), minTrailBlock), maxTrailBlock)
+}
+
+// HeavyQueries returns the number of concurrent reconciliations and reviews that the memory budget allows, at least 1.
+func (b MemoryBudget) HeavyQueries() int {
+	return max(int(b.Broker/memoryPerHeavyQuery), 1)
+}

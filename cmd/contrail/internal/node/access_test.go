@@ -41,7 +41,7 @@ func openUsers(t *testing.T, fs *vfs.Mem, key string) *meta.Users {
 	n.guard = g
 	n.groups.Add(&groups.Replica{Name: "b", Svc: svc, Journal: l})
 	n.users = n.newUsers(g)
-	if err := n.loadUsers(context.Background()); err != nil {
+	if err := n.users.Load(context.Background(), n.groups.Replicated()); err != nil {
 		t.Fatal(err)
 	}
 	return n.users

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/alerts/source"
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/service"
@@ -16,16 +17,16 @@ import (
 
 func TestNodeWithoutConsoleSendsFindings(t *testing.T) {
 	testenv.InTurn(t, 1)
-	old := alertInterval
-	alertInterval = 200 * time.Millisecond
-	t.Cleanup(func() { alertInterval = old })
+	old := source.Interval
+	source.Interval = 200 * time.Millisecond
+	t.Cleanup(func() { source.Interval = old })
 	url, notices := startWebhook(t)
 	n, _ := startNode(t, func(c *config.Config) {
 		c.Roles = []string{config.RoleBroker}
 		c.Alerts.Receivers = []config.AlertReceiver{{Type: config.Webhook, URL: url, Language: "zh"}}
 		c.Alerts.Rules = map[string]config.AlertRule{"group-offline": {Hold: new(config.Duration(3 * ledger.Step))}}
 	})
-	for deadline := time.Now().Add(time.Minute); len(n.diagnosis.report.Load().Periods) == 0; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); len(n.diagnosis.Report.Load().Periods) == 0; time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the node does not analyze its ledger")
 		}
@@ -76,8 +77,8 @@ func TestDiagnoserReportsIncompleteCoverage(t *testing.T) {
 		{analyzed(-time.Hour), "", "coverage-stale"},
 		{analyzed(time.Hour), "billing", ""},
 	} {
-		n.diagnosis.report.Store(c.report)
-		if _, got := n.diagnosis.findingsOf(c.group); got.Code != c.want || got.Complete != (c.want == "") {
+		n.diagnosis.Report.Store(c.report)
+		if _, got := n.diagnosis.FindingsOf(c.group); got.Code != c.want || got.Complete != (c.want == "") {
 			t.Errorf("group %q: got %+v, want code %q", c.group, got, c.want)
 		}
 	}

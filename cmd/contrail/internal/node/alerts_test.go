@@ -13,6 +13,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/notify"
+	"github.com/contrailmq/contrail/alerts/source"
 	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -117,9 +118,9 @@ func startWebhook(t *testing.T) (url string, notices chan notify.Notice) {
 // A backlog without consumers fires an alert, which the API serves with its evidence. The alert is not sent again
 // after a restart, and it resolves once the backlog is consumed.
 func TestGroupOfflineAlert(t *testing.T) {
-	old := alertInterval
-	alertInterval = 200 * time.Millisecond
-	t.Cleanup(func() { alertInterval = old })
+	old := source.Interval
+	source.Interval = 200 * time.Millisecond
+	t.Cleanup(func() { source.Interval = old })
 	url, notices := startWebhook(t)
 	dir, now := t.TempDir(), config.Duration(0)
 	change := func(c *config.Config) {
@@ -172,7 +173,7 @@ func TestGroupOfflineAlert(t *testing.T) {
 	}
 	stop()
 	n, _ = startNode(t, change)
-	if all := n.consoleAlerts().View().Alarms; !slices.ContainsFunc(all,
+	if all := n.alerts.Current().Alarms; !slices.ContainsFunc(all,
 		func(a engine.Alarm) bool { return a.ID == fired.ID && a.State == engine.Firing }) {
 		t.Errorf("alerts after the restart: got %+v, want the same alert still firing", all)
 	}

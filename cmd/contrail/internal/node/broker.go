@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/registrar"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
+	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/group"
@@ -23,10 +24,11 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/backups"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/starts"
 	"github.com/contrailmq/contrail/tracing/telemetry"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/backend"
 )
 
 func (n *node) startBrokers(ctx context.Context) error {
@@ -35,7 +37,8 @@ func (n *node) startBrokers(ctx context.Context) error {
 			return err
 		}
 	}
-	n.loadAuditQueue()
+	n.audit.LoadQueue(n.conf.Dir, n.log)
+	n.stops.AddFunc(n.audit.Close) // saves the queue after the broker ports have closed
 	if n.conf.Replication.On() {
 		return n.startMembers(ctx)
 	}
@@ -44,13 +47,13 @@ func (n *node) startBrokers(ctx context.Context) error {
 		return err
 	}
 	b := &groups.Replica{Name: n.conf.Broker, Dir: filepath.Join(n.conf.Dir, n.conf.Broker), Listen: n.conf.Remoting.Listen,
-		Advertised: advertised, Store: store, Observer: &n.diagnosis.inbox}
+		Advertised: advertised, Store: store, Observer: &n.diagnosis.Inbox}
 	n.groups.Add(b)
 	n.stops.Add(n.groups.Stop)
 	if err := n.openBroker(ctx, b, n.serviceOptions(b)); err != nil {
 		return err
 	}
-	if err := errors.Join(n.openRegistry(), n.loadUsers(ctx)); err != nil {
+	if err := errors.Join(n.openRegistry(), n.users.Load(ctx, n.groups.Replicated())); err != nil {
 		return err
 	}
 	n.controls.Apply()
@@ -119,7 +122,7 @@ func (n *node) lockDir() error {
 		return fmt.Errorf("dir: %s: %w", n.conf.Dir, err)
 	}
 	n.stops.AddCloser(lock.Close)
-	unfinished := filepath.Join(n.conf.Dir, backups.Unfinished)
+	unfinished := filepath.Join(n.conf.Dir, backup.Unfinished)
 	_, err = vfs.ReadFile(vfs.OS{}, unfinished, 1<<10)
 	if err == nil {
 		return fmt.Errorf("dir: the restore into %s did not finish; empty the directory and restore again", n.conf.Dir)
@@ -153,9 +156,9 @@ func (n *node) serviceOptions(b *groups.Replica) service.Options {
 func (n *node) startRemoting(b *groups.Replica) error {
 	events := groups.NewRejections(b.Journal.AddEvent)
 	rejected := func(x remoting.Rejection) {
-		n.diagnosis.inbox.addRejection(&x)
+		n.diagnosis.Inbox.AddRejection(&x)
 		if x.Stops == remoting.StopsSending {
-			n.rejectedSends.Add(x.Topic, x.Code, x.Addr, x.Text)
+			n.migration.Rejected.Add(x.Topic, x.Code, x.Addr, x.Text)
 		}
 		if x.Denial { // the record's text must not reach the readers of that topic or group
 			x.Topic, x.Group = "", ""
@@ -167,23 +170,28 @@ func (n *node) startRemoting(b *groups.Replica) error {
 	srv, err := remoting.Start(b.Svc, remoting.Options{
 		Cluster: n.conf.Cluster, Broker: b.Name, Listen: b.Listen, VIP: n.conf.Remoting.VIP, Log: n.log,
 		Leader: n.groups.LeaderAddr(b), Reserved: n.reservedAddresses(), Others: func() []string { return n.groups.OtherAddrs(b) }, Reach: &n.reach,
-		MissingTopics: n.ownMissingTopics, Guide: n.guide,
+		MissingTopics: n.missing.Own, Guide: n.guide,
 		BeforeWrite: b.Journal.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.Record, OnReject: rejected,
-		Address: advertiser{n, b},
-		Node:    n, Console: n.locateConsole, Trail: &n.trailBackup, Alerts: n.handleAlertSync, Registry: n.objects.Handle,
+		Address: n.groups.AdvertiserOf(b, &n.objects),
+		Node:    n, Console: n.locateConsole, Trail: &n.wiring.Backup, Alerts: n.alerts.Serve, Registry: n.objects.Handle,
 		Recall: group.LoadSaved(b.Dir), Guard: n.guard,
-		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
+		Users: n.remotingUsers(), Signals: n.diagnosis.ServeFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.hosts.Has,
 		Peers: n.peerTLS(), Retention: n.retentionChanges.Serve, RetentionLoss: n.retentionChanges.LossHandler(b),
-		Audit: n.remotingAudit(), Deleted: n.forgetDeleted, Controls: n.controls.Serve, Site: n.site.Handlers(),
+		Audit: n.remotingAudit(),
+		Deleted: func(kind string, names []string, by string) {
+			backend.ForgetDeleted(&n.groups, &n.objects, kind, names, by)
+		},
+		Controls: n.controls.Serve, Site: n.site.Handlers(),
 		ReadReplica: n.groups.ReadHandler(b), Siblings: n.groups.RemotingServers, ForwardReply: n.groups.ForwardReply,
-		ApacheNameServers: n.apacheNameServers, RejectedSends: func() any { return n.rejectedSends.Recent() }, HeldRows: n.serveHeldRows,
+		ApacheNameServers: n.migration.ApacheNameServers, RejectedSends: func() any { return n.migration.Rejected.Recent() }, HeldRows: n.wiring.ServeHeld,
 	})
 	if err != nil {
 		return fmt.Errorf("%w (remoting.listen)", err)
 	}
 	b.Remoting.Store(srv)
-	b.GRPC.Store(n.grpcMember(b, rejected))
+	_, ownGRPC := n.conf.GRPCAddresses()
+	b.GRPC.Store(n.groups.GRPCMember(b, ownGRPC, rejected))
 	b.LogStops = len(b.Stops)
 	b.Stops.Add(srv.Shutdown)
 	if n.site.Standby() {
@@ -202,13 +210,13 @@ func (n *node) startRemoting(b *groups.Replica) error {
 	b.Svc.Members.Retired.Store(retired)
 	reg := registrar.Start(m, n.nameServers(), routedTopics{b.Svc}, n.log)
 	b.Registrar.Store(reg)
-	changed := n.followMigration(b, reg)
+	changed := n.migration.Follow(b, reg)
 	b.Svc.Admin.OnTopicChange(func(names ...string) { changed.Store(true); reg.Changed(names...) })
 	reg.Refresh()                 // a new leader may have created the system topics since the first registration
 	first := b == n.groups.Meta() // record start and stop once per node, not once per broker group
 	if first {
 		b.Record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version, trail.DetailJournal,
-			n.journalState()))
+			starts.JournalState(&n.groups, n.hadLog)))
 	}
 	b.Stops.Add(func(context.Context) error {
 		if first {

@@ -12,17 +12,15 @@ import (
 	"github.com/contrailmq/contrail/broker/cluster/view"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/observe/metrics"
-	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wrongport"
-	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/sso"
+	"github.com/contrailmq/contrail/diagnostics/live"
 	"github.com/contrailmq/contrail/docs"
 	"github.com/contrailmq/contrail/tracing/telemetry"
-	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/backend"
 	"github.com/contrailmq/contrail/ui/server"
 	"github.com/contrailmq/contrail/ui/web"
 )
@@ -36,10 +34,6 @@ func (n *node) startConsole() error {
 	if err != nil {
 		return fmt.Errorf("console: %w", err)
 	}
-	var readTrail trail.Source
-	if n.trail != nil {
-		readTrail = n.trail.Read
-	}
 	m, err := n.metrics(b)
 	if err != nil {
 		return err
@@ -48,37 +42,43 @@ func (n *node) startConsole() error {
 	if err != nil {
 		return fmt.Errorf("console.listen: %w", err)
 	}
-	operator := n.consoleOperator()
-	console, err := server.New(server.Options{
-		Broker: brokerWithCertificates{b.Fresh(), n}, Flow: n.reports.ClusterFlow, Backlog: b.Backlog,
-		Cluster:  consoleAdmin{n, operator.Client},
-		Operator: operator, NoChanges: n.readOnlyReason(l.Addr()), ReadTrail: readTrail, Alarms: n.consoleAlerts(),
+	operator := n.operator()
+	o := server.Options{
+		Broker: backend.Broker{Fresh: b.Fresh(), Certificates: n.certs.Status}, Flow: n.reports.ClusterFlow, Backlog: b.Backlog,
+		Cluster:  backend.Admin{Status: n.Cluster, Client: operator.Client},
+		Operator: operator, NoChanges: n.readOnlyReason(l.Addr()),
 		Audit:   n.audit,
 		Ranges:  b.OpenRanges,
-		Reports: &checkReports{fs: vfs.OS{}, dir: filepath.Join(n.conf.Dir, "checks"), log: n.log},
-		Post:    n.eventPoster(), People: n.consoleAuthenticator(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
+		Reports: &backend.Reports{FS: vfs.OS{}, Dir: filepath.Join(n.conf.Dir, "checks"), Log: n.log},
+		People:  n.consoleAuthenticator(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
 		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
 		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.groups.Omitted,
 		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing, Provider: sso.New(&n.conf.Console.OIDC),
 		Mapping:  n.conf.Console.OIDC.Mapping(),
-		Findings: n.consoleFindings, Flows: n.watchedFlows, Registry: &n.objects, TestReceiver: n.receiverTester(),
+		Findings: n.consoleFindings, Flows: n.flows.Result, Registry: &n.objects,
 		TrailKeepFor:      time.Duration(n.conf.Trail.KeepFor),
-		Unreached:         n.unreachedHosts,
-		MissingTopic:      n.explainMissingTopic,
+		Unreached:         func() *api.UnreachedHosts { return backend.UnreachedHosts(&n.groups, &n.reach) },
+		MissingTopic:      n.missing.Explain,
 		Reported:          n.reported,
 		BasePath:          n.conf.Console.BasePath,
-		Migration:         n.migration(),
-		ReplayRule:        n.ruleReplayer(),
-		DeliverReplay:     n.deliverReplay,
-		Controls:          consoleControls{n, operator.Client},
+		Migration:         n.migration.Engine(),
+		DeliverReplay:     live.ReplayDeliverer(&n.groups),
+		Controls:          backend.Controls{Sharing: &n.controls, Client: operator.Client},
 		StoredBetween:     b.StoredBetween,
-		HeavyQueryLimit:   n.heavyQueries(),
+		HeavyQueryLimit:   n.budget.HeavyQueries(),
 		ApplicationSource: &n.applications,
 		Manual:            docs.Files,
 		External:          n.gateway.Load() != nil,
 		Unready:           n.unready,
 		Heap:              &n.memory.Heap,
-	})
+	}
+	if n.trail != nil {
+		o.ReadTrail, o.Post = n.trail.Read, backend.EventPoster(n.groups.Meta())
+	}
+	if r := n.alerts.Runner(); r != nil {
+		o.Alarms, o.TestReceiver, o.ReplayRule = r, n.alerts.TestReceiver, n.alerts.Replay
+	}
+	console, err := server.New(o)
 	if err != nil {
 		return errors.Join(err, l.Close())
 	}
@@ -87,7 +87,7 @@ func (n *node) startConsole() error {
 			"mode", n.conf.Access.Mode)
 	}
 	h := server.HTTPServer(console)
-	h.Handler = n.identified(n.redirecting(h.Handler, wrongport.Console, wrongport.OTLP))
+	h.Handler = n.identified(n.guide.Redirecting(h.Handler, wrongport.Console, wrongport.OTLP))
 	n.consoleAddr.Store(new(l.Addr().String()))
 	go func() {
 		if err := h.Serve(l); err != nil && !errors.Is(err, http.ErrServerClosed) {
@@ -98,6 +98,10 @@ func (n *node) startConsole() error {
 	n.consoleURL = scheme + "://" + l.Addr().String() + n.conf.Console.BasePath + "/"
 	n.log.Info("console listens", "page", n.consoleURL)
 	return nil
+}
+
+func (n *node) operator() backend.Operator {
+	return backend.Operator{Broker: n.view, Client: n.groups.OwnClient()}
 }
 
 func onLoopback(addr net.Addr) bool {
@@ -122,38 +126,10 @@ func (n *node) readOnlyReason(addr net.Addr) string {
 	return ""
 }
 
-// consoleAdmin applies the console's cluster changes through the same client as the commands.
-type consoleAdmin struct {
-	n *node
-	admin.Client
-}
-
-// As implements server.Cluster.
-func (c consoleAdmin) As(user string) server.Cluster {
-	c.By = user
-	return c
-}
-
-// Cluster and the following methods implement server.Cluster.
-func (c consoleAdmin) Cluster() inspect.Cluster                  { return c.n.Cluster() }
-func (c consoleAdmin) Change(change inspect.ClusterChange) error { return c.Client.Change(change) }
-func (c consoleAdmin) MoveLeader(group string, member uint64) error {
-	return c.Client.MoveLeader(group, member)
-}
-func (c consoleAdmin) ChangeMembers(group string, add, remove uint64) error {
-	return c.Client.UpdateMembers(group, add, remove)
-}
-func (c consoleAdmin) ChangeRetention(change inspect.RetentionChange) (inspect.RetentionPlan, error) {
-	return c.Client.ChangeRetention(change)
-}
-func (c consoleAdmin) ChangeQueues(topic string, q api.QueuesChange) ([]string, error) {
-	return c.Client.UpdateTopic(topic, admin.Queues{Read: q.Read, Write: q.Write, Groups: q.Groups})
-}
-
 // metrics creates the metrics that the console serves at /metrics.
 func (n *node) metrics(b *view.Broker) (*metrics.Metrics, error) {
 	o := metrics.Options{Source: b, Front: n.portTotals, Latency: &n.latency, Waiting: b.Waiting, Version: Version,
-		Backups: n.backups.get, Audit: n.audit.Stats, Certificates: n.certificates, Omitted: n.groups.Omitted,
+		Backups: n.backups.Last, Audit: n.audit.Stats, Certificates: n.certs.Status, Omitted: n.groups.Omitted,
 		Quotas: func() []inspect.QuotaState { return n.controls.Rules.Quotas().States(true) },
 		Proxy:  n.conf.GRPC.Listen != "", Revision: Revision,
 		Topics: n.conf.Console.MetricsTopics, Groups: n.conf.Console.MetricsGroups}
@@ -177,35 +153,13 @@ func (n *node) metrics(b *view.Broker) (*metrics.Metrics, error) {
 	return m, m.Registerer().Register(n.registry)
 }
 
-// portTotals sums the port counters of all broker groups and the external listener.
+// portTotals returns the counters and the limits of the node's ports.
 func (n *node) portTotals() (sum metrics.Front) {
 	sum.Budgets, sum.Memory = n.objects.Current().Usage(), n.memory.Accounts()
 	sum.MemoryBytes, sum.BrokerBytes, sum.EngineBytes = int64(n.budget.Total), int64(n.budget.Broker), int64(n.budget.Engine)
 	if n.guard != nil {
 		sum.Unknown, sum.Forbidden = n.guard.Unknown.Load(), n.guard.Forbidden.Load()
 	}
-	var ports []*rpc.Stats
-	if s := n.externalStats(); s != nil {
-		ports = append(ports, s)
-	}
-	for _, b := range n.groups.All() {
-		ports = append(ports, b.PortStats())
-		sum.HeldPulls += int64(b.Svc.PendingPolls())
-		sum.HeldPullsMax += service.PollsMax
-	}
-	for _, s := range ports {
-		sum.Connections += s.Conns.Load()
-		sum.ConnectionsMax += rpc.MaxConns
-		sum.Accepted += s.Accepted.Load()
-		sum.Refused += s.Refused.Load()
-		sum.Malformed += s.Malformed.Load()
-		sum.TimedOut += s.TimedOut.Load()
-		sum.OverBudget += s.OverBudget.Load()
-		sum.Stalled += s.Stalled.Load()
-		sum.Frames += s.Frames.Load()
-		sum.BytesIn += s.BytesIn.Load()
-		sum.BytesOut += s.BytesOut.Load()
-		sum.Writes += s.Writes.Load()
-	}
+	n.view.AddPortTotals(&sum)
 	return sum
 }

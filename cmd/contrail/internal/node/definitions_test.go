@@ -9,9 +9,9 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/cmd/contrail/messages"
 )
 
 // definedWhenReady returns the topics and groups that exist once a node is ready.
@@ -78,7 +78,7 @@ func TestDefinitionsInASecuredCluster(t *testing.T) {
 		}
 	}
 	testenv.Await(t, "a send", func() error {
-		_, err := messages.Send(messages.Cluster{Broker: c.Remoting.Listen}, "used", "test", messages.Draft{}, []byte("x"))
+		_, err := client.Send(client.Cluster{Broker: c.Remoting.Listen}, "used", "test", client.Draft{}, []byte("x"))
 		return err
 	})
 	stop()

@@ -25,7 +25,7 @@ var processID = rand.Text()
 // locateConsole implements remoting.Options.Console.
 func (n *node) locateConsole() inspect.Console {
 	return inspect.Console{Listen: *cmp.Or(n.consoleAddr.Load(), new("")), Node: n.id(),
-		HTTPS: n.certs[inspect.UseConsole] != nil, HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing}
+		HTTPS: n.certs.ByUse[inspect.UseConsole] != nil, HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing}
 }
 
 // identified adds the node's ID to the responses of h.

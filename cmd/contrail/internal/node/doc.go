@@ -1,6 +1,6 @@
-// Package node implements a Contrail server process. It starts and connects the name server, the
-// broker groups, the trail, the console and alerting, and stops them in reverse order.
+// Package node assembles a Contrail server process. It builds the parts from the settings, starts them in order, and stops them in
+// reverse. Read node.go first; each other file fills in the options of some parts.
 //
-// State that all nodes share, the topology and the users, is stored in the log of the first broker
-// group, called the meta group. See package cluster.
+// Behavior belongs to the parts: the cluster's in broker/cluster, the trail's in tracing/wiring, diagnosis in diagnostics/live,
+// alerting in alerts/source, and the console's in ui/backend. No part knows the node.
 package node

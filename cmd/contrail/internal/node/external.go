@@ -44,7 +44,7 @@ func (n *node) startExternal() error {
 		Log: n.log, Admit: n.admitExternal}
 	o.Proxies, _ = e.Proxies() // validated by Config.Check
 	if o.Remoting.TLS || o.GRPC.TLS {
-		o.TLS = n.certs[inspect.UseClients].ServerConfig("h2")
+		o.TLS = n.certs.ByUse[inspect.UseClients].ServerConfig("h2")
 	}
 	open := func(setting, listen, broker string) error {
 		o.Listen, o.Broker = listen, broker
@@ -113,5 +113,5 @@ func (n *node) localBroker() *namesrv.LocalBroker {
 	if err != nil || !n.conf.RoutesByInterface() {
 		return nil
 	}
-	return &namesrv.LocalBroker{Name: n.conf.Broker, Port: func() uint16 { return n.mapping.interfacePort(at.Port()) }}
+	return &namesrv.LocalBroker{Name: n.conf.Broker, Port: func() uint16 { return n.groups.Mapping.InterfacePort(at.Port()) }}
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/health"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
@@ -24,11 +23,7 @@ func (n *node) Cluster() inspect.Cluster {
 	}
 	c.Health = &inspect.ClusterHealth{Nodes: n.reports.Nodes(now), Site: n.site.Status()}
 	c.Health.Retention, _ = n.retention.Stored() // followRetention logs the error
-	var alerts *engine.View
-	if a := n.consoleAlerts(); a != nil {
-		alerts = a.View()
-	}
-	health.Assess(&c, alerts, now)
+	health.Assess(&c, n.alerts.Current(), now)
 	return c
 }
 
@@ -41,7 +36,7 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 	s := &inspect.NodeStatus{StartedAt: in.StartedAt, DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
 		LogBytes: in.LogBytes, LogSince: in.LogSince, Stopped: in.Stopped, StoreFailure: in.StoreFailure,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly, DeletionWait: in.DeletionWait,
-		Certificates: n.certificates(), Backups: n.backups.get(), Retention: n.retention.Status(), Keys: n.keyStatus(),
+		Certificates: n.certs.Status(), Backups: n.backups.Last(), Retention: n.retention.Status(), Keys: n.keys.Status(),
 		StoppingSince: n.life.stopping.Load(), SettlesIn: max(0, time.Until(n.life.settles).Milliseconds())}
 	n.groups.DescribeDisk(s)
 	usable := n.takesExternalClients()
@@ -82,7 +77,7 @@ func (n *node) unready() string {
 	switch {
 	case n.life.isStopping():
 		return "this node is stopping"
-	case n.provisioning.Load():
+	case n.definitions.Pending.Load():
 		return "the topics and groups of definitionsFile are being created"
 	}
 	return n.missingRoutes()
@@ -99,3 +94,6 @@ func fullVersion() string { return strings.TrimSuffix(Version+" "+Revision, " un
 
 // Flow implements remoting.Cluster.
 func (n *node) Flow() inspect.NodeFlow { return n.reports.Own() }
+
+// BackupEnded implements remoting.Cluster.
+func (n *node) BackupEnded(report inspect.Backups) error { return n.backups.Update(report) }

@@ -15,7 +15,7 @@ func TestProvisioningNodeOffersNoLeaders(t *testing.T) {
 		c.NameServer.Listen, c.External.Listen = testenv.FreeAddr(t), testenv.FreeAddr(t)
 	})
 	testenv.Eventually(t, "the node offers its leader", func() bool { return n.ownStatus().ExternalLeaders == 1 })
-	n.provisioning.Store(true)
+	n.definitions.Pending.Store(true)
 	if got := n.ownStatus().ExternalLeaders; got != 0 {
 		t.Errorf("ExternalLeaders = %d, want 0", got)
 	}

@@ -17,10 +17,10 @@ import (
 	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/cmd/contrail/messages"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -113,7 +113,7 @@ func fillSegment(t *testing.T, confs []config.Config) {
 		err = admin.PutTopic(&groups[0], catalog.NewTopic("orders", 1), admin.Queues{})
 	}
 	for i := 0; i < 10 && err == nil; i++ {
-		_, err = messages.Send(messages.Cluster{Broker: addr}, "orders", "shop", messages.Draft{}, make([]byte, 4_000_000))
+		_, err = client.Send(client.Cluster{Broker: addr}, "orders", "shop", client.Draft{}, make([]byte, 4_000_000))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -243,11 +243,11 @@ func TestRotationOnASingleNode(t *testing.T) {
 		stop = runNode(t, c)
 		awaitProblems(t, &c, problems...)
 	}
-	if err := os.Remove(filepath.Join(c.Dir, primaryKeyFile+".copy")); err != nil {
+	if err := os.Remove(filepath.Join(c.Dir, "receipts.key"+".copy")); err != nil {
 		t.Fatal(err)
 	}
-	restart("off", primaryKeyFile, "mislaid", "secrets-unreadable")
-	restart("off", "mislaid", secondaryKeyFile, "key-rotation-ready")
-	restart("enforce", secondaryKeyFile, "retired")
+	restart("off", "receipts.key", "mislaid", "secrets-unreadable")
+	restart("off", "mislaid", "receipts.old.key", "key-rotation-ready")
+	restart("enforce", "receipts.old.key", "retired")
 	checkReceiver(&c, ann)
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -43,7 +42,7 @@ func (n *node) startMembers(ctx context.Context) error {
 		Cluster: n.transportName(), Node: r.ID, Incarnation: ident.Incarnation(),
 		Listen: hostport.Listen(r.Node(r.ID).Listen), Key: keys.Primary, SecondaryKey: keys.Secondary,
 		TLS: n.replicationTLS(), AllowPlaintext: n.conf.Replication.TLS.Mode != config.TLSEnforcing,
-		Vet: vet, Stream: n.serveStream, Log: n.log,
+		Vet: vet, Stream: n.wiring.ServeStream, Log: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("%w (replication.nodes: listen)", err)
@@ -71,7 +70,7 @@ func (n *node) startMembers(ctx context.Context) error {
 	}
 	n.groups.Connect()
 	n.startBalancer()
-	if err := errors.Join(n.openRegistry(), n.loadUsers(ctx)); err != nil {
+	if err := errors.Join(n.openRegistry(), n.users.Load(ctx, n.groups.Replicated())); err != nil {
 		return err
 	}
 	n.controls.Sync(false) // this node may have been down when a group was paused
@@ -90,7 +89,7 @@ func (n *node) newMember(name, addr string) (*groups.Replica, error) {
 	if err != nil {
 		return nil, fmt.Errorf("broker group %s: this node's address: %w", name, err)
 	}
-	return &groups.Replica{Observer: &n.diagnosis.inbox, Name: name, Dir: filepath.Join(n.conf.Dir, name), Listen: hostport.Listen(addr),
+	return &groups.Replica{Observer: &n.diagnosis.Inbox, Name: name, Dir: filepath.Join(n.conf.Dir, name), Listen: hostport.Listen(addr),
 		Advertised: addr, Store: store}, nil
 }
 
@@ -147,14 +146,4 @@ func (n *node) onLeaderChange(b *groups.Replica, st shard.Status) {
 		n.log.Info("this member leads", "broker", b.Name, "term", st.Term)
 	}
 	wiring.RecordLeaderChange(b, &n.groups.Layout, st)
-}
-
-// serveStream connects another node to this node's trail engine.
-func (n *node) serveStream(_ uint64, c net.Conn) {
-	defer c.Close()
-	if t := n.sharedTrail.Load(); t != nil {
-		if err := t.ServeStream(context.Background(), c); err != nil {
-			n.log.Debug("trail stream ended", "err", err)
-		}
-	}
 }

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/contrailmq/contrail/cmd/contrail/backups"
+	"github.com/contrailmq/contrail/broker/replica/backup"
 )
 
 // A node must not start from a partly restored data directory, because it would be missing data.
 func TestPartialRestoreIsRejected(t *testing.T) {
 	n := &node{}
 	n.conf.Dir = t.TempDir()
-	err := os.WriteFile(filepath.Join(n.conf.Dir, backups.Unfinished), nil, 0o600)
+	err := os.WriteFile(filepath.Join(n.conf.Dir, backup.Unfinished), nil, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -188,9 +188,7 @@ func (n *node) startAddedGroup(ctx context.Context, g topology.Group) (err error
 	}
 	b.Register()
 	n.groups.Add(b, n.groups.Topology().Groups...)
-	if n.trail != nil {
-		n.trail.Ship(n.trailSource(b))
-	}
+	n.wiring.Ship(b)
 	started := inspect.ChangeProgress{Subject: g.Name, State: inspect.Running}
 	describe(&started, journal.ReplicaStarted, "node", n.conf.Node)
 	n.groups.Meta().RecordProgress(started)
@@ -350,7 +348,7 @@ func (n *node) clusterTopology() inspect.Cluster {
 	c.Groups = n.view.InspectNode().Groups
 	if n.groups.Net == nil {
 		for i := range c.Groups[0].Members {
-			c.Groups[0].Members[i].Addr = n.mapping.apply(n.groups.Meta().Advertised)
+			c.Groups[0].Members[i].Addr = n.groups.Mapping.Apply(n.groups.Meta().Advertised)
 		}
 		return c
 	}

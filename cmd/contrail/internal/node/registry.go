@@ -14,7 +14,7 @@ func (n *node) openRegistry() error {
 	if err := (vfs.OS{}).MkdirAll(n.conf.Dir); err != nil {
 		return fmt.Errorf("dir: %w", err)
 	}
-	keys, err := n.signingKeys()
+	keys, err := n.keys.Signing()
 	if err != nil {
 		return err
 	}

@@ -13,11 +13,11 @@ import (
 	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/cmd/contrail/messages"
 )
 
 // clusterConfigs returns the configurations of three nodes with one broker group, which node 1 prefers to lead.
@@ -179,7 +179,7 @@ func TestShorterRetentionNeedsConfirmation(t *testing.T) {
 		err = admin.PutTopic(&groups[0], catalog.NewTopic("orders", 1), admin.Queues{})
 	}
 	for i := 0; i < 20 && err == nil; i++ { // three segments
-		_, err = messages.Send(messages.Cluster{Broker: addr}, "orders", "shop", messages.Draft{}, make([]byte, 4_000_000))
+		_, err = client.Send(client.Cluster{Broker: addr}, "orders", "shop", client.Draft{}, make([]byte, 4_000_000))
 	}
 	if err == nil {
 		_, err = admin.Do(addr, wire.UpdateConsumerOffset, nil, rpc.Field{Name: "consumerGroup", Value: "billing"},

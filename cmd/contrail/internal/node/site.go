@@ -8,7 +8,6 @@ import (
 	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // errRestart makes Serve open the node's components again, as after a change of its site's role.
@@ -77,13 +76,11 @@ func (n *node) startStandby(ctx context.Context) error {
 	for name, cause := range n.groups.Topo.Failed.Range {
 		return fmt.Errorf("broker group %v: %v", name, cause)
 	}
-	n.trailBackup.Serve(nil)
-	report := findings.NewAnalyzer().Report()
-	report.Coverage.Incomplete("coverage-standby")
-	n.diagnosis.report.Store(report)
-	n.followUsers(ctx)
+	n.wiring.Backup.Serve(nil)
+	n.diagnosis.StandBy()
+	n.stops.AddFunc(n.users.Follow(ctx))
 	n.stops.AddFunc(n.retentionChanges.Follow())
-	if err := n.followKeys(ctx); err != nil {
+	if err := n.keys.Follow(ctx, &n.objects, n.users, n.newUsers, &n.stops); err != nil {
 		return err
 	}
 	n.groups.Started.Store(true)

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/alerts/source"
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -121,9 +122,9 @@ func (f *teamFixture) addUser(name, teams string, policies ...string) {
 }
 
 func newTeamFixture(t *testing.T) *teamFixture {
-	interval, identity := alertInterval, admin.CurrentIdentity.Load()
-	alertInterval = 200 * time.Millisecond
-	t.Cleanup(func() { alertInterval = interval; admin.CurrentIdentity.Store(identity) })
+	interval, identity := source.Interval, admin.CurrentIdentity.Load()
+	source.Interval = 200 * time.Millisecond
+	t.Cleanup(func() { source.Interval = interval; admin.CurrentIdentity.Store(identity) })
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(receiver.Close)
 	n, _ := startNode(t, func(c *config.Config) {

@@ -4,22 +4,16 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/attribute"
 
-	"github.com/contrailmq/contrail/tracing/otlp"
 	"github.com/contrailmq/contrail/tracing/telemetry"
-	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // selfMetrics is the environment variable that makes the OpenTelemetry SDK report metrics about its own queues and
 // exporters.
 const selfMetrics = "OTEL_GO_X_OBSERVABILITY"
-
-// otlpFlushTimeout limits how long shutdown waits for each OTLP receiver, to leave time for client requests.
-const otlpFlushTimeout = 2 * time.Second
 
 // startTelemetry runs first, so that startup itself is traced. Its metrics go to a separate
 // registry, which the console adds to /metrics later.
@@ -46,7 +40,7 @@ func (n *node) startTelemetry(ctx context.Context) error {
 		return err
 	}
 	n.stops.Add(func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, otlpFlushTimeout)
+		ctx, cancel := context.WithTimeout(ctx, telemetry.FlushTimeout)
 		defer cancel()
 		if err := stop(ctx); err != nil { // lost telemetry does not fail the shutdown
 			n.log.Warn("cannot flush telemetry at shutdown", "err", err)
@@ -56,45 +50,12 @@ func (n *node) startTelemetry(ctx context.Context) error {
 	if t.Endpoint != "" {
 		n.log.Info("telemetry export enabled", "endpoint", t.Endpoint, "protocol", t.Protocol)
 	}
-	return nil
-}
-
-// startTee returns the sink that exports a sample of message spans, or nil if none is configured.
-func (n *node) startTee(ctx context.Context) (trail.Sink, error) {
-	t := &n.conf.Trail.OTLP
-	if t.Endpoint == "" {
-		return nil, nil
-	}
-	address, err := telemetry.Address(t.Endpoint, t.Protocol)
-	if err != nil {
-		return nil, fmt.Errorf("trail.otlp.%w", err)
-	}
-	exporter, err := otlp.Exporter(ctx, address, t.Headers)
-	if err != nil {
-		return nil, fmt.Errorf("trail.otlp: %w", err)
-	}
-	sink, err := otlp.New(otlp.Options{Exporter: exporter, Ratio: t.Sample, Honour: true, Logger: n.log})
-	if err != nil {
-		return nil, fmt.Errorf("trail.otlp: %w", err)
-	}
-	telemetry.Watch("trail", sink.Stats)
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // must outlive the shippers that feed it
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = sink.Run(ctx) // only returns ctx's error
-	}()
-	n.stops.Add(func(stopping context.Context) error {
-		cancel()
-		stopping, done := context.WithTimeout(stopping, otlpFlushTimeout)
-		defer done()
-		select {
-		case <-ended:
-		case <-stopping.Done():
-			n.log.Warn("cannot flush message spans at shutdown", "stats", sink.Stats())
-		}
+	if n.conf.Debug.Listen == "" {
 		return nil
-	})
-	n.log.Info("message span export enabled", "endpoint", t.Endpoint, "protocol", t.Protocol, "sample", t.Sample)
-	return sink, nil
+	}
+	stopProfiles, err := telemetry.ServeProfiles(n.conf.Debug.Listen, n.log)
+	if err == nil {
+		n.stops.AddCloser(stopProfiles)
+	}
+	return err
 }

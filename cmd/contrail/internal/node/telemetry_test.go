@@ -31,6 +31,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/alerts/source"
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -413,14 +414,13 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 			}
 		}
 	}
-	ruleRegistry := prometheus.NewRegistry()
-	ruleRegistry.MustRegister((&node{}).newRuleMetrics(func() *engine.View {
+	ruleRegistry, diagnosing := prometheus.NewRegistry(), &node{}
+	ruleRegistry.MustRegister(source.Metrics(func() *engine.View {
 		return &engine.View{Rules: []engine.RuleState{{Setting: engine.Setting{Rule: "user-r", User: &policy.Rule{}}}}}
-	}))
-	diagnosing := &node{}
-	diagnosing.diagnosis.report.Store(&findings.Report{Groups: map[string]findings.Summary{"billing": {}},
+	}, diagnosing.metricLabels()))
+	diagnosing.diagnosis.Report.Store(&findings.Report{Groups: map[string]findings.Summary{"billing": {}},
 		Unused: map[string]findings.UnusedGroup{"archive": {}}})
-	ruleRegistry.MustRegister(diagnosing.newWorkMetrics())
+	ruleRegistry.MustRegister(diagnosing.diagnosis.Metrics(diagnosing.metricLabels(), 0))
 	receiver.New(receiver.Options{Metrics: ruleRegistry})
 	families, err := ruleRegistry.Gather()
 	if err != nil {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/external"
 	"github.com/contrailmq/contrail/broker/protocol/wrongport"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
@@ -20,7 +22,7 @@ func (n *node) startTLS() error {
 	if err := n.loadCertificates(); err != nil {
 		return err
 	}
-	n.watchCertificates()
+	n.stops.AddFunc(n.certs.Watch(n.hangups))
 	n.tls = n.clientPortTLS(n.conf.Remoting.TLS)
 	admin.CurrentIdentity.Store(&admin.Identity{As: n.ownIdentity(), TLS: n.peerTLS()})
 	return nil
@@ -31,7 +33,7 @@ func (n *node) clientPortTLS(mode string, protocols ...string) *tls.Config {
 	if mode == config.TLSDisabled {
 		return nil
 	}
-	return n.certs[inspect.UseClients].ServerConfig(protocols...)
+	return n.certs.ByUse[inspect.UseClients].ServerConfig(protocols...)
 }
 
 // verifiedPeerTLS returns a configuration that verifies the client ports of other nodes, or nil without grpc.ca.
@@ -39,7 +41,7 @@ func (n *node) verifiedPeerTLS() *tls.Config {
 	if n.conf.GRPC.CA == "" {
 		return nil
 	}
-	return n.certs[inspect.UseClients].PeerConfig()
+	return n.certs.ByUse[inspect.UseClients].PeerConfig()
 }
 
 // peerTLS returns the TLS configuration for dialing other nodes' brokers and name servers, or nil for plaintext.
@@ -57,7 +59,7 @@ func (n *node) peerTLS() *tls.Config {
 
 // replicationTLS returns the configuration for mutual TLS on the replication port, or nil for plaintext.
 func (n *node) replicationTLS() *tls.Config {
-	if s := n.certs[inspect.UseReplication]; s != nil {
+	if s := n.certs.ByUse[inspect.UseReplication]; s != nil {
 		return s.PeerConfig()
 	}
 	return nil
@@ -74,7 +76,7 @@ func (n *node) listenConsole() (l net.Listener, scheme string, err error) {
 	if proxies, _ := n.conf.External.Proxies(); len(proxies) > 0 { // validated by Config.Check
 		o.Preamble = func(c *sniff.Conn) error { return external.SkipProxyHeader(c, proxies) }
 	}
-	if s := n.certs[inspect.UseConsole]; s != nil {
+	if s := n.certs.ByUse[inspect.UseConsole]; s != nil {
 		o.TLS, scheme = s.ServerConfig("http/1.1"), "https"
 	}
 	o.Check = func(c *sniff.Conn, startsTLS bool) error {
@@ -90,4 +92,20 @@ func (n *node) listenConsole() (l net.Listener, scheme string, err error) {
 		return nil
 	}
 	return sniff.Listen(l, o), scheme, nil
+}
+
+// loadCertificates loads the configured certificates. If the client ports have none, it generates one: most RocketMQ 5
+// clients use TLS by default but do not verify the certificate.
+func (n *node) loadCertificates() (err error) {
+	if err := n.certs.Load(n.conf.Certificates()); err != nil {
+		return err
+	}
+	offersTLS := n.conf.Remoting.TLS != config.TLSDisabled || n.conf.GRPC.TLS != config.TLSDisabled ||
+		cmp.Or(n.conf.External.TLS, config.TLSDisabled) != config.TLSDisabled
+	if offersTLS && n.certs.ByUse[inspect.UseClients] == nil {
+		_, advertise := n.conf.GRPCAddresses()
+		host, _, _ := net.SplitHostPort(advertise)
+		n.certs.ByUse[inspect.UseClients], err = certs.Generate(inspect.UseClients, host)
+	}
+	return err
 }

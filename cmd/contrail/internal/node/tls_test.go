@@ -19,6 +19,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs/certtest"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
@@ -99,9 +100,9 @@ func singleNode(t *testing.T) config.Config {
 }
 
 func setCertificateInterval(t *testing.T, d time.Duration) {
-	before := certificateInterval
-	certificateInterval = d
-	t.Cleanup(func() { certificateInterval = before })
+	before := certs.Interval
+	certs.Interval = d
+	t.Cleanup(func() { certs.Interval = before })
 }
 
 func TestSIGHUPReloadsAllPorts(t *testing.T) {

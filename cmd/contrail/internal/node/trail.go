@@ -2,38 +2,32 @@ package node
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/cluster/groups"
-	"github.com/contrailmq/contrail/broker/cluster/peer"
-	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/diagnostics/catalog"
-	"github.com/contrailmq/contrail/diagnostics/changes"
-	"github.com/contrailmq/contrail/tracing/idindex"
+	"github.com/contrailmq/contrail/diagnostics/reported"
 	"github.com/contrailmq/contrail/tracing/replicas"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/wiring"
+	"github.com/contrailmq/contrail/ui/backend"
+	"github.com/contrailmq/contrail/ui/server"
 )
 
-// startTrail starts shipping the trail. It does not block the broker.
-func (n *node) startTrail(ctx context.Context) error {
-	c := &n.conf
+// startTrail opens the trail and starts shipping it, unless it is off.
+func (n *node) startTrail(ctx context.Context) (err error) {
+	c, r := &n.conf, &n.conf.Replication
 	if c.Trail.Engine == config.TrailOff {
 		n.log.Warn("the trail is disabled (trail.engine: off)")
-		n.trailBackup.Serve(nil)
+		n.wiring.Backup.Serve(nil)
 		return nil
 	}
-	o := replicas.Options{Node: c.Node, Dir: c.TrailDir(), Nodes: c.TrailNodes(), KeepFor: time.Duration(c.Trail.KeepFor),
-		MemoryBytes: int64(n.budget.Engine), HadRows: n.hadLog, ShipDir: c.ShipDir, StandbyShipDir: c.StandbyShipDir,
-		OnPowerLoss: n.onTrailPowerLoss, Log: n.log, Linger: n.linger, FlushTimeout: n.flushTimeout,
-		BlockBytes: n.trailBlockBytes(), Elsewhere: n.elsewhere, Born: n.groups.Born}
-	if c.Trail.BusinessIDs {
-		n.startIDKey(ctx)
-		o.IDHasher = n.idKey.Hasher
-	}
+	o := wiring.Options{TrailNode: c.Trail.Node, BusinessIDs: c.Trail.BusinessIDs, HadLog: n.hadLog,
+		JoinedLater: r.On() && !slices.Contains(r.InitialMembers(), r.ID)}
+	o.Options = replicas.Options{Dir: c.TrailDir(), Nodes: c.TrailNodes(), KeepFor: time.Duration(c.Trail.KeepFor),
+		MemoryBytes: int64(n.budget.Engine), ShipDir: c.ShipDir, StandbyShipDir: c.StandbyShipDir,
+		Linger: n.linger, FlushTimeout: n.flushTimeout, BlockBytes: n.budget.TrailBlockBytes(len(n.groups.All()) * len(c.TrailNodes()))}
 	if c.Trail.Engine != config.TrailEmbedded {
 		server, err := c.TrailServer()
 		if err != nil {
@@ -41,77 +35,31 @@ func (n *node) startTrail(ctx context.Context) error {
 		}
 		o.Server = &server
 	}
-	if r := &c.Replication; n.groups.Net != nil {
-		o.HadRows = o.HadRows || !slices.Contains(r.InitialMembers(), r.ID) // the others had a trail before it joined
-		o.Cluster = &replicas.Cluster{ID: r.ID, IDs: r.IDs(), TrailNode: c.Trail.Node, Reports: &n.trailReports,
-			NodeName: r.NodeName, Dial: n.groups.Net.Dial, Connected: n.groups.Net.Connected,
-			BrokerGroups: n.groups.Names, GroupsLedBy: n.groups.LedBy, HoldsReplica: n.groups.HoldsReplica, AskHeld: n.askHeldRows}
+	if n.trail, err = n.wiring.Open(ctx, o, &n.stops); err != nil {
+		return err
 	}
-	t, err := replicas.Open(ctx, o)
-	if err != nil {
-		return fmt.Errorf("trail: %w", err)
-	}
-	n.stops.AddCloser(t.Close)
-	n.trail = t
-	n.trailBackup.Serve(t)
-	if n.groups.Net != nil {
-		n.sharedTrail.Store(t)
-	}
-	tee, err := n.startTee(ctx)
+	export := &c.Trail.OTLP
+	tee, err := wiring.Tee{Endpoint: export.Endpoint, Protocol: export.Protocol, Headers: export.Headers, Sample: export.Sample}.
+		Start(ctx, n.log, &n.stops)
 	if err != nil {
 		return err
 	}
-	var groups []replicas.BrokerGroup
-	for _, b := range n.groups.All() {
-		groups = append(groups, n.trailSource(b))
-	}
-	t.StartShipping(ctx, tee, groups...)
-	n.stops.Add(func(ctx context.Context) error { t.StopShipping(ctx); return nil })
-	return nil
+	n.wiring.StartShipping(ctx, tee, &n.stops)
+	return n.startReports(ctx)
 }
 
-func (n *node) trailSource(b *groups.Replica) replicas.BrokerGroup {
-	g := replicas.BrokerGroup{Name: b.Name, Log: b.Svc.Shard(), Journal: b.Journal, Restarted: n.hadLog, Cluster: n.conf.Cluster,
-		Born: b.Born, Leads: b.Svc.Leads, LedBy: func(term uint64) uint64 { return b.Terms.Leader(term) }}
-	p := n.site.Promotion()
-	g.Inherited.Index, g.Inherited.Micros, g.Inherited.PromotedAt = p.Ends[b.Name].Index, p.Ends[b.Name].Micros, p.At*1000
-	g.Inherited.Forced = p.Forced
-	if n.idKey != nil {
-		g.IDs = idindex.New(n.idKey, b.Svc.Admin.Setting)
+// startReports starts the parts that receive and read what applications report about their handlers.
+func (n *node) startReports(ctx context.Context) error {
+	n.reported = &reported.Notes{Trail: n.trail.Read(trail.Everything), Masks: server.Masks(&n.objects)}
+	if n.conf.Is(config.RoleConsole) {
+		n.reported.Watcher = &reported.Watcher{Trail: n.trail.Store().Read(trail.Everything)}
+		n.stops.Go(ctx, func(ctx context.Context) { n.diagnosis.WatchErrors(ctx, n.reported.Watcher) })
 	}
-	return g
-}
-
-// askHeldRows implements replicas.Cluster.AskHeld.
-func (n *node) askHeldRows(id uint64, q replicas.HeldRequest, timeout time.Duration) ([]byte, error) {
-	meta := n.groups.Meta()
-	i := slices.IndexFunc(n.conf.Replication.Nodes, func(p config.ReplicationNode) bool { return p.ID == id })
-	body, err := heldRowsCall.Pooled(&meta.Pool, n.conf.Replication.Nodes[i].Brokers[meta.Name], timeout, q)
-	if peer.Rejected(err) {
-		return nil, fmt.Errorf("%w: %w", replicas.ErrDeclined, err)
+	if n.conf.OTLP.Listen == "" {
+		return nil
 	}
-	return body, err
-}
-
-// serveHeldRows implements remoting.Options.HeldRows.
-func (n *node) serveHeldRows(request []byte) ([]byte, *service.Error) {
-	var q replicas.HeldRequest
-	if err := json.Unmarshal(request, &q); err != nil {
-		return nil, service.Reject(service.CodeSystemError, "invalid request for the trail's rows: %v", err)
-	}
-	if n.sharedTrail.Load() == nil {
-		return nil, service.Reject(service.CodeServiceNotAvailable, "this node does not ship the trail of a cluster")
-	}
-	body, err := n.sharedTrail.Load().ServeHeld(context.Background(), q)
-	if err != nil {
-		return nil, service.Reject(service.CodeServiceNotAvailable, "%v", err)
-	}
-	return body, nil
-}
-
-func (n *node) onTrailPowerLoss() {
-	n.log.Warn(changes.Events.Text(catalog.Locale{}, journal.TrailCut, nil))
-	if all := n.groups.All(); len(all) > 0 { // all broker groups share one trail
-		all[0].Record(journal.NewEvent(journal.TrailCut))
-	}
+	mode := n.conf.GRPC.TLS
+	return n.wiring.StartReceiver(ctx, wiring.Receiver{Listen: n.conf.OTLP.Listen, TLS: n.clientPortTLS(mode, "h2", "http/1.1"),
+		Identify: backend.OTLPSenders(n.consoleAuthenticator(), n.consoleUsers(), n.view, &n.objects, mode == config.TLSEnforcing),
+		Guide:    n.guide, BrokerMemory: int(n.budget.Broker), Metrics: n.registry}, &n.stops)
 }

@@ -53,7 +53,7 @@ func TestUnusedGroupsAreKnownAfterARestart(t *testing.T) {
 	}
 	c.do(wire.Unregister, "", "clientID", "billing-1", "consumerGroup", "billing")
 	stop()
-	if err := os.Remove(n.historyFile()); err != nil { // the offsets alone must suffice
+	if err := os.Remove(n.diagnosis.HistoryFile()); err != nil { // the offsets alone must suffice
 		t.Fatal(err)
 	}
 

@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"crypto/tls"
-	"net/http"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/wrongport"
@@ -13,7 +12,7 @@ import (
 // startGuide prepares the responses to clients on the wrong port. Call it after startTLS, and before any port opens.
 func (n *node) startGuide() {
 	var secured *tls.Config
-	if s := n.certs[inspect.UseClients]; s != nil {
+	if s := n.certs.ByUse[inspect.UseClients]; s != nil {
 		secured = s.ServerConfig("h2")
 	}
 	n.guide = wrongport.New(n.listenAddress, secured, n.log)
@@ -37,15 +36,4 @@ func (n *node) listenAddress(p wrongport.Port) string {
 		return n.conf.OTLP.Listen
 	}
 	return ""
-}
-
-// redirecting returns h, except that it rejects the requests that belong on the port other.
-func (n *node) redirecting(h http.Handler, at, other wrongport.Port) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPost && wrongport.PortOf(r.URL.Path) == other {
-			n.guide.Reject(w, r, at)
-			return
-		}
-		h.ServeHTTP(w, r)
-	})
 }

@@ -1,0 +1,135 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/base/ticker"
+	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/cluster/view"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/flows"
+	"github.com/contrailmq/contrail/tracing/replicas"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const (
+	// firstWatch allows time for the keys that show a flow to be reliable.
+	firstWatch    = time.Minute
+	watchInterval = 20 * time.Second
+	adoptInterval = 5 * time.Second
+	adoptDelay    = 200 * time.Millisecond // after a tick, so that the leader has published its result
+	watchTimeout  = time.Minute
+	// After a slow look, the pause is this many times as long, up to maxWatchPause. That bounds the share of the CPU. Looks are slow
+	// after a start for other reasons, so the pause is also at most a quarter of the time since.
+	watchCost       = 100
+	faultyWatchCost = 20
+	maxWatchPause   = 5 * time.Minute
+)
+
+// Flows looks for the steps that have stopped following. The leader of the meta group does that for all consoles, even if
+// it has none itself. A console looks for itself only if it cannot get the leader's result.
+type Flows struct {
+	Groups    *groups.Set
+	View      *view.Broker
+	Diagnosis *Diagnosis
+	Reports   *replicas.Reports
+	Console   bool // whether this node has one
+
+	read     groups.Read[*flows.Watcher]
+	readAt   atomic.Int64 // when another node last read the result, in Unix nanoseconds
+	result   atomic.Pointer[flows.Watcher]
+	findings atomic.Pointer[[]findings.Finding]
+}
+
+// Offer lets the other nodes read the result. Call it before the ports open.
+func (f *Flows) Offer() { f.read = groups.Offer(f.Groups, "flows", f.serve) }
+
+// Findings returns the findings of the latest result.
+func (f *Flows) Findings() []findings.Finding {
+	if found := f.findings.Load(); found != nil {
+		return *found
+	}
+	return nil
+}
+
+// Run watches the flows until ctx is canceled.
+func (f *Flows) Run(ctx context.Context, rows *replicas.Set) {
+	defer recoverDiagnosis(f.Groups.Log)
+	var w flows.Watcher
+	for started, next := time.Now(), time.Now().Add(firstWatch); ; {
+		// A new result waits for the next tick, at which the other nodes copy it. All consoles thus change together.
+		f.publish(w)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(adoptDelay):
+		}
+		if copied, ok := f.ofLeader(ctx); ok {
+			w = copied
+			f.publish(w)
+		} else if began := time.Now(); began.After(next) && f.isWanted() {
+			f.watch(ctx, rows, &w)
+			cost := time.Duration(watchCost)
+			if w.HasFaults() { // someone is probably watching the counts
+				cost = faultyWatchCost
+			}
+			next = time.Now().Add(max(watchInterval, min(cost*time.Since(began), time.Since(started)/4, maxWatchPause)))
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(ticker.Next(adoptInterval)):
+		}
+	}
+}
+
+// serve returns the result of this node's watcher to another node.
+func (f *Flows) serve(context.Context, *groups.Replica, groups.Args) (*flows.Watcher, *service.Error) {
+	f.readAt.Store(time.Now().UnixNano())
+	return f.result.Load(), nil
+}
+
+// isWanted reports whether any console shows this node's result.
+func (f *Flows) isWanted() bool {
+	return f.Console || time.Since(time.Unix(0, f.readAt.Load())) < watchInterval
+}
+
+func (f *Flows) publish(w flows.Watcher) {
+	f.findings.Store(new(w.Findings()))
+	f.result.Store(&w)
+}
+
+// Result returns the latest result, or nil.
+func (f *Flows) Result() *flows.Watcher { return f.result.Load() }
+
+// ofLeader returns the watcher of the meta group's leader, if that is another node.
+func (f *Flows) ofLeader(ctx context.Context) (flows.Watcher, bool) {
+	meta := f.Groups.Meta()
+	// An earlier release would record the read as a rejected request.
+	if leader := f.Groups.Leader(meta); leader != f.Groups.Self && f.Console && f.Reports.HoldsLong(leader) {
+		if w, err := f.read.OnNode(ctx, f.Groups, meta, leader, groups.Args{}); err == nil && w != nil {
+			return *w, true
+		}
+	}
+	return flows.Watcher{}, false
+}
+
+func (f *Flows) watch(ctx context.Context, rows *replicas.Set, w *flows.Watcher) {
+	// An idle node leaves its trail alone. A node without a console or alerts has no traffic report, so it always checks.
+	if r := f.Diagnosis.Report.Load(); !w.HasFaults() && r != nil && !r.HasTraffic() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(trail.Pin(ctx), watchTimeout)
+	defer cancel()
+	reader, b := rows.Read(trail.Everything), f.View.Fresh()
+	err := w.Watch(ctx, reader, flows.JudgeBy(reader, b, b.StoredBetween, f.Groups.Omitted), time.Now())
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		f.Groups.Log.Warn("checking the flows timed out, so a step that has stopped may not be reported", "timeout", watchTimeout)
+	} else if err != nil { // a failing trail is reported elsewhere
+		f.Groups.Log.Debug("cannot check the flows", "err", err)
+	}
+}
