@@ -83,6 +83,9 @@ reason.skipped:
 reason.expired:
   en: "{keys:number} deleted by retention before being consumed"
   zh: "{keys:number} 个在消费之前已过期删除"
+reason.discarded:
+  en: "{keys:number} discarded with a removed broker group"
+  zh: "{keys:number} 个已随被移除的 Broker 组丢弃"
 reason.underway:
   en: "{keys:number} still underway"
   zh: "{keys:number} 个仍在途中"

@@ -52,6 +52,27 @@ verdict.deduplicated:
 verdict.discarded:
   en: "discarded at {since:time}: its transaction was never decided"
   zh: "事务始终没有结果，已于 {since:time} 丢弃"
+verdict.removed:
+  en: "discarded at {since:time}, when {brokerGroup} was removed before {group} had received it"
+  zh: "{brokerGroup} 于 {since:time} 被移除，消息已随之丢弃；{group} 此前未收到该消息"
+verdict.removed-delivered:
+  en: "discarded at {since:time}, when {brokerGroup} was removed; {group} had received it, and had not acknowledged it"
+  zh: "{brokerGroup} 于 {since:time} 被移除，消息已随之丢弃；{group} 此前已收到该消息，但未确认"
+verdict.removed-retry:
+  en: "discarded at {since:time}, when {brokerGroup} was removed before {group} had received its retry"
+  zh: "{brokerGroup} 于 {since:time} 被移除，消息已随之丢弃；{group} 此前未收到重试消息"
+verdict.removed-scheduled:
+  en: "discarded at {since:time}, when {brokerGroup} was removed before its scheduled delivery"
+  zh: "{brokerGroup} 于 {since:time} 被移除，消息已随之丢弃；当时定时消息尚未投递"
+verdict.removed-half:
+  en: "discarded at {since:time}, when {brokerGroup} was removed before its transaction was decided"
+  zh: "{brokerGroup} 于 {since:time} 被移除，消息已随之丢弃；当时事务尚无结果"
+verdict.removed-dead:
+  en: "discarded at {since:time}, when {brokerGroup} was removed; it was a dead letter, and can no longer be resent"
+  zh: "{brokerGroup} 于 {since:time} 被移除，消息已随之丢弃；它是死信，已无法重发"
+verdict.after-removal:
+  en: "not delivered: {group} had not started to read it when {brokerGroup} was removed at {since:time}"
+  zh: "未投递：{brokerGroup} 于 {since:time} 被移除时，{group} 尚未开始消费该消息"
 verdict.expired:
   en: "deleted by retention before {group} consumed it"
   zh: "在 {group} 消费之前已过期删除"
@@ -140,6 +161,33 @@ step.never-seen:
 step.expired:
   en: "Have the producer send it again, and consider raising the topic's keepFor, which defaults to log.keepFor."
   zh: "请让生产者重新发送，并考虑调大主题的 keepFor（默认为 log.keepFor）。"
+step.removed:
+  en: "Have the producer send it again."
+  zh: "请让生产者重新发送。"
+step.removed-delivered:
+  en: "Check in the consumer's own records whether it was processed, and have the producer send it again if it was not."
+  zh: "请在消费者自己的记录中核对该消息是否已处理，如未处理请由生产者重新发送。"
+step.removed-retry:
+  en: "Have the producer send it again."
+  zh: "请让生产者重新发送。"
+step.removed-scheduled:
+  en: "Have the producer send it again."
+  zh: "请让生产者重新发送。"
+step.removed-half:
+  en: "Check the local transaction, and send the message again if it was committed."
+  zh: "请核对本地事务；如已提交，请重新发送该消息。"
+step.removed-dead:
+  en: "Fix the cause of the failure, then have the producer send it again."
+  zh: "请先排除失败原因，再让生产者重新发送。"
+step.after-removal:
+  en: "If the group needs it, have the producer send it again."
+  zh: "如该消费组需要此消息，请让生产者重新发送。"
+step.removed-unrecorded:
+  en: "Check in the consumer's own records whether it was processed, and have the producer send it again if it was not."
+  zh: "请在消费者自己的记录中核对该消息是否已处理，如未处理请由生产者重新发送。"
+step.removed-early:
+  en: "Check in the consumer's own records whether it was processed, and have the producer send it again if it was not."
+  zh: "请在消费者自己的记录中核对该消息是否已处理，如未处理请由生产者重新发送。"
 step.deleted:
   en: "Have the producer send it again."
   zh: "请让生产者重新发送。"
@@ -620,6 +668,18 @@ fact.masked:
 fact.hidden-groups:
   en: "consumer groups that you may not see read this topic"
   zh: "有你无权查看的消费组在消费该主题"
+fact.broker-group-removed:
+  en: "broker group {brokerGroup} was removed{gapFrom:nonzero|phrase.removed-at}"
+  zh: "Broker 组 {brokerGroup} 已{gapFrom:nonzero|phrase.removed-at}被移除"
+phrase.removed-at:
+  en: " at {gapFrom:time}"
+  zh: "于 {gapFrom:time} "
+fact.removed-unrecorded:
+  en: "an earlier version removed broker group {brokerGroup}, which discarded the message unless it was finished just before"
+  zh: "Broker 组 {brokerGroup} 已被旧版本移除；除非消息恰好在移除前处理完毕，否则已随之丢弃"
+fact.removed-early:
+  en: "broker group {brokerGroup} was removed, and the trail may lack its last records"
+  zh: "Broker 组 {brokerGroup} 已被移除，消息轨迹可能缺少它最后的记录"
 fact.omitted:
   en: "this node reaches no replica of {brokerGroup}"
   zh: "本节点无法访问 {brokerGroup} 的任何副本"
@@ -753,6 +813,9 @@ unreached.blocked:
 unreached.optional:
   en: "This key was not found in {next}. Usually {share:percent} of the keys in {from} go there (inferred from other keys)."
   zh: "{next} 中未找到该 Key。{from} 中通常有 {share:percent} 的 Key 会到达这一步（根据其他 Key 推断）。"
+note.removed:
+  en: "{count:count|message was|messages were} discarded when {gap:phrase}."
+  zh: "{count:number} 条消息已被丢弃，因为{gap:phrase}。"
 note.not-read:
   en: "No group reads {topic}."
   zh: "没有消费组订阅 {topic}。"

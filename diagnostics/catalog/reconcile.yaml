@@ -18,14 +18,26 @@ statement.inexact:
   en: "The period may have had more than {stored:count|message|messages}, because neither the log nor the trail covers all of it."
   zh: "日志和消息轨迹都未能覆盖整个时段，该时段的消息可能多于 {stored:number} 条。"
 statement.at-least-once:
-  en: "{n:number} of {stored:count|message|messages} may have been consumed more than once by {group}. None was lost."
-  zh: "{stored:number} 条消息中有 {n:number} 条可能被 {group} 重复消费，没有消息丢失。"
+  en: "{n:number} of {stored:count|message|messages} may have been consumed more than once by {group}{noneLost:phrase}"
+  zh: "{stored:number} 条消息中有 {n:number} 条可能被 {group} 重复消费{noneLost:phrase}"
 statement.repeated:
-  en: "{group} received {n:number} of {stored:count|message|messages} more than once without a replay. None was lost."
-  zh: "{stored:number} 条消息中有 {n:number} 条在未重放的情况下被 {group} 重复消费，没有消息丢失。"
+  en: "{group} received {n:number} of {stored:count|message|messages} more than once without a replay{noneLost:phrase}"
+  zh: "{stored:number} 条消息中有 {n:number} 条在未重放的情况下被 {group} 重复消费{noneLost:phrase}"
 statement.pending:
-  en: "{group} has yet to acknowledge {n:number} of {stored:count|message|messages}. None was lost."
-  zh: "{stored:number} 条消息中有 {n:number} 条尚待 {group} 确认，没有消息丢失。"
+  en: "{group} has yet to acknowledge {n:number} of {stored:count|message|messages}{noneLost:phrase}"
+  zh: "{stored:number} 条消息中有 {n:number} 条尚待 {group} 确认{noneLost:phrase}"
+statement.none-lost:
+  en: ". None was lost."
+  zh: "，没有消息丢失。"
+statement.full-stop:
+  en: "."
+  zh: "。"
+statement.discarded:
+  en: "{n:number} of {stored:count|message|messages} {n:plural|was|were} discarded with a removed broker group before {group} had acknowledged {n:plural|it|them}."
+  zh: "{stored:number} 条消息中有 {n:number} 条在 {group} 确认之前已随被移除的 Broker 组丢弃。"
+statement.removal:
+  en: "Scheduled messages and open transactions that were discarded when {gap} are not counted."
+  zh: "{gap}，随之丢弃的定时消息和未决事务未计入统计。"
 row.once:
   en: "Consumed once"
   zh: "消费一次"
@@ -50,6 +62,9 @@ row.pending:
 row.unknown:
   en: "Unknown"
   zh: "未知"
+row.discarded:
+  en: "Discarded"
+  zh: "已丢弃"
 row.not-sent:
   en: "Not sent"
   zh: "未发送"
@@ -119,6 +134,33 @@ expired.expired:
 expired.expired.next:
   en: "Export the keys and have the producer send them again."
   zh: "请导出 Key，并由生产者重新发送。"
+discarded.discarded:
+  en: "Not consumed yet when {gap}."
+  zh: "尚未被消费，而{gap}。"
+discarded.discarded.next:
+  en: "Export the keys and have the producer send them again."
+  zh: "请导出 Key，并由生产者重新发送。"
+discarded.in-flight:
+  en: "Delivered, and possibly processed, but not acknowledged when {gap}."
+  zh: "已投递且可能已被处理，但尚未确认，而{gap}。"
+discarded.in-flight.next:
+  en: "Check these keys in the consumer's own records before you send them again."
+  zh: "重新发送之前，请先在消费者自己的记录中核对这些 Key。"
+discarded.retrying:
+  en: "An attempt had failed, and the retry was not delivered yet when {gap}."
+  zh: "消费失败且重试尚未投递，而{gap}。"
+discarded.retrying.next:
+  en: "Export the keys and have the producer send them again."
+  zh: "请导出 Key，并由生产者重新发送。"
+discarded.dead-letter:
+  en: "Dead letters that were not resent before {gap}."
+  zh: "死信尚未重发，而{gap}。"
+discarded.dead-letter.next:
+  en: "Export the keys and have the producer send them again."
+  zh: "请导出 Key，并由生产者重新发送。"
+skipped.after-removal:
+  en: "The group had not started to read them when {gap}."
+  zh: "消费组尚未开始消费这些消息，而{gap}。"
 pending.waiting:
   en: "Waiting in the queue."
   zh: "在队列中等待投递。"
@@ -180,6 +222,12 @@ unknown.delivered-then-deleted:
   en: "Delivered, and possibly processed, but deleted by retention before they were acknowledged."
   zh: "消息已投递且可能已被处理，但在确认之前因超过保留期限被删除。"
 unknown.delivered-then-deleted.next:
+  en: "Check these keys in the consumer's own records before you send them again."
+  zh: "重新发送之前，请先在消费者自己的记录中核对这些 Key。"
+unknown.removed-unrecorded:
+  en: "Discarded when {gap}, unless they were finished just before. The version that removed it did not record its end."
+  zh: "{gap}；除非恰好在移除前处理完毕，否则这些消息已随之丢弃。执行移除的版本没有记录它的结束位置。"
+unknown.removed-unrecorded.next:
   en: "Check these keys in the consumer's own records before you send them again."
   zh: "重新发送之前，请先在消费者自己的记录中核对这些 Key。"
 unknown.incomplete:
@@ -248,6 +296,12 @@ not-sent.other-period.next:
 not-sent.scheduled:
   en: "Sent as a scheduled message, which is not due yet or was canceled."
   zh: "已作为定时消息发送，但尚未到期或已被取消。"
+not-sent.unreleased:
+  en: "Sent as a scheduled message or in a transaction. Unless it was canceled or rolled back, it was discarded when {gap}."
+  zh: "已作为定时消息或事务消息发送。除非已被取消或回滚，否则已被丢弃，因为{gap}。"
+not-sent.unreleased.next:
+  en: "Open the key to see which, and have the producer send it again if it was discarded."
+  zh: "请打开该 Key 确认；如已被丢弃，请由生产者重新发送。"
 not-sent.uncommitted:
   en: "Sent in a transaction that was not committed."
   zh: "已作为事务消息发送，但事务未提交。"

@@ -56,6 +56,12 @@ deleted-not-listed:
 topic-deleted:
   en: "Late and redelivered messages of {topic} before its deletion at {at:time} are not counted."
   zh: "{topic} 于 {at:time} 被删除，未统计此前的延迟和重复投递。"
+discarded:
+  en: "Messages that were discarded when {brokerGroup} was removed by force at {at:time} are not counted. List them with contrail reconcile."
+  zh: "{brokerGroup} 于 {at:time} 被强制移除，随之丢弃的消息未统计。可用 contrail reconcile 列出。"
+maybe-discarded:
+  en: "Messages that may have been discarded when {brokerGroup} was removed are not counted. List them with contrail reconcile."
+  zh: "{brokerGroup} 已被移除，可能随之丢弃的消息未统计。可用 contrail reconcile 列出。"
 no-acknowledgements:
   en: "{group} is not reviewed. It acknowledged nothing, so it was either stuck throughout or broadcasting."
   zh: "未复盘 {group}。该消费组没有任何确认，可能一直卡住，也可能是广播模式。"

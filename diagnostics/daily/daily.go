@@ -81,6 +81,8 @@ type Day struct {
 	Counts   []count `json:"counts,omitempty"`
 	// Replayed holds the number of replayed messages by row.
 	Replayed map[reconcile.Row]int64 `json:"replayed,omitempty"`
+
+	ForcedRemoval *trail.Gap `json:"forcedRemoval,omitempty"`
 }
 
 type count struct {
@@ -93,13 +95,15 @@ type count struct {
 // dayOf returns the stored form of a statement. Of the gaps behind one reason, it keeps the one with the most messages.
 func dayOf(day string, s *reconcile.Statement) Day {
 	d := Day{Day: day, From: s.FromMicros, To: s.ToMicros, AsOf: s.AsOfMicros, Stored: s.Stored, InLog: s.InLog,
-		Exact: s.Exact, Balanced: s.Balanced, Replayed: map[reconcile.Row]int64{}}
+		Exact: s.Exact, Balanced: s.Balanced, ForcedRemoval: s.ForcedRemoval, Replayed: map[reconcile.Row]int64{}}
 	for _, row := range s.Rows {
 		if row.Replayed > 0 {
 			d.Replayed[row.Row] = row.Replayed
 		}
 		for _, r := range row.Reasons {
-			i := slices.IndexFunc(d.Counts, func(c count) bool { return c.Row == r.Row && c.Reason == r.Reason })
+			i := slices.IndexFunc(d.Counts, func(c count) bool {
+				return c.Row == r.Row && c.Reason == r.Reason && (r.Row != reconcile.Discarded || *c.Gap == *r.Gap) // each removal is named
+			})
 			if i >= 0 {
 				d.Counts[i].N += r.Messages
 				continue
@@ -125,11 +129,12 @@ func (d *Day) messages(rows ...reconcile.Row) (n int64) {
 }
 
 // unrecorded returns the number of messages whose outcome is unknown for lack of records. It leaves out those that a
-// consumer is known to have received, because a pending message can become one of them.
+// consumer is known to have received or whose broker group was removed, because a pending message can become one of them.
 func (d *Day) unrecorded() (n int64) {
 	for _, c := range d.Counts {
 		received := c.Reason == fate.ThenSkipped || c.Reason == fate.ThenFiltered || c.Reason == fate.ThenDeleted
-		if c.Row == reconcile.Unknown && !received && !reconcile.AtLeastOnce(c.Row, c.Reason) {
+		removed := c.Gap != nil && (c.Gap.Code == trail.BrokerGroupRemoved || c.Gap.Code == trail.GapRemoved)
+		if c.Row == reconcile.Unknown && !received && !removed && !reconcile.AtLeastOnce(c.Row, c.Reason) {
 			n += c.N
 		}
 	}
@@ -139,8 +144,11 @@ func (d *Day) unrecorded() (n int64) {
 // Statement returns the statement, without its coverage.
 func (d *Day) Statement(s *Schedule) reconcile.Statement {
 	out := reconcile.Statement{Topic: s.Topic, Group: s.Group, FromMicros: d.From, ToMicros: d.To, AsOfMicros: d.AsOf,
-		Stored: d.Stored, InLog: d.InLog, Exact: d.Exact, Balanced: d.Balanced}
-	for _, row := range reconcile.Rows {
+		Stored: d.Stored, InLog: d.InLog, Exact: d.Exact, Balanced: d.Balanced, ForcedRemoval: d.ForcedRemoval}
+	for _, row := range reconcile.AllRows {
+		if row == reconcile.Discarded && d.messages(row) == 0 {
+			continue
+		}
 		total := reconcile.RowTotal{Row: row, Messages: d.messages(row), Replayed: d.Replayed[row]}
 		for _, c := range d.Counts {
 			if c.Row == row {

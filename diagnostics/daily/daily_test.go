@@ -22,6 +22,8 @@ type fixture struct {
 	err    error
 	calls  int
 	during func()
+
+	removals trail.Removals
 }
 
 func newFixture(t *testing.T, zone string, keepDays int, now string) *fixture {
@@ -63,6 +65,7 @@ func (f *fixture) reconcile(_ context.Context, topic, group string, from, to int
 func (f *fixture) step(d time.Duration) []Day {
 	f.now = f.now.Add(d)
 	r := &Runner{Registry: f, Reconcile: f.reconcile, Leads: func() bool { return true }, Log: slog.New(slog.DiscardHandler)}
+	r.Removals = func() trail.Removals { return f.removals }
 	r.Step(f.t.Context(), f.now)
 	return (&Schedule{Topic: "orders", Group: "billing"}).Days(f.state)
 }
@@ -112,6 +115,24 @@ func TestOnlyBetterEvidenceReplacesAStatement(t *testing.T) {
 		if got != c.want {
 			t.Errorf("step %d: got %q, want %q", i, got, c.want)
 		}
+	}
+}
+
+// A forced removal may discard pending messages, so their statement is made again at once, however old it is.
+func TestForcedRemovalRevisesAStatement(t *testing.T) {
+	f := newFixture(t, "", 0, "2026-03-02T12:00:00Z")
+	f.row = reconcile.Pending
+	f.step(0)
+	f.step(reviseFor + 24*time.Hour)
+	f.row, f.removals = reconcile.Discarded, trail.Removals{{Broker: "b", AtMicros: f.now.UnixMicro() + 1, Forced: true}}
+	for _, d := range f.step(time.Minute) {
+		if s := d.Statement(&Schedule{}); s.Messages(reconcile.Discarded) != 10 || s.Messages(reconcile.Pending) != 0 {
+			t.Errorf("%s: got %+v", d.Day, s.Rows)
+		}
+	}
+	before := f.calls
+	if f.step(time.Minute); f.calls != before {
+		t.Errorf("%d statements were made again", f.calls-before)
 	}
 }
 

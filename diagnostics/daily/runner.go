@@ -39,9 +39,11 @@ type Runner struct {
 	// Reconcile returns the statement for a period.
 	Reconcile func(ctx context.Context, topic, group string, fromMicros, toMicros int64) (*reconcile.Statement, error)
 	Leads     func() bool // reports whether this node leads the first broker group
-	Log       *slog.Logger
+	// Removals, if not nil, returns the broker groups that were removed.
+	Removals func() trail.Removals
+	Log      *slog.Logger
 
-	notBefore map[string]time.Time // by the name of the schedule and the day
+	notBefore map[string]time.Time // by the name of the schedule, the day and the last forced removal
 }
 
 // Run makes statements while this node leads, until ctx ends.
@@ -95,11 +97,12 @@ func (r *Runner) update(ctx context.Context, s *Schedule, now time.Time) error {
 			recent[d.Day] = &d
 		}
 	}
+	removedAt := r.lastForcedRemoval()
 	for back := min(s.KeepDays, catchUpDays); back > 0 && ctx.Err() == nil && r.Leads(); back-- {
 		start, end := midnight(now, -back), midnight(now, 1-back)
 		day := start.Format(time.DateOnly)
-		key := s.name() + day
-		if day < s.Since || !due(recent[day], end, now) || now.Before(r.notBefore[key]) {
+		key := fmt.Sprint(s.name(), day, removedAt)
+		if day < s.Since || !due(recent[day], end, now, removedAt) || now.Before(r.notBefore[key]) {
 			continue
 		}
 		if r.notBefore == nil {
@@ -122,10 +125,27 @@ func (r *Runner) update(ctx context.Context, s *Schedule, now time.Time) error {
 	return nil
 }
 
-// due reports whether a day needs a statement. old is the one that it has, or nil.
-func due(old *Day, end, now time.Time) bool {
+// lastForcedRemoval returns when a broker group was last removed by force, in Unix microseconds, or 0.
+func (r *Runner) lastForcedRemoval() (at int64) {
+	if r.Removals == nil {
+		return 0
+	}
+	for _, removal := range r.Removals() {
+		if removal.Forced {
+			at = max(at, removal.AtMicros)
+		}
+	}
+	return at
+}
+
+// due reports whether a day needs a statement. old is the one that it has, or nil. removedAt is the last forced removal.
+func due(old *Day, end, now time.Time, removedAt int64) bool {
 	if old == nil {
 		return now.Sub(end) >= settleTime
+	}
+	mayBeDiscarded := old.AsOf < removedAt && old.messages(reconcile.Pending, reconcile.Dead) > 0
+	if mayBeDiscarded && now.Sub(time.UnixMicro(removedAt)) <= reviseFor {
+		return now.Sub(time.UnixMicro(removedAt)) >= trail.UsualLag // by then the trail has the group's last records
 	}
 	open := !old.Exact || old.messages(reconcile.Once, reconcile.Repeated, reconcile.Filtered) < old.Stored
 	return open && now.Sub(end) <= reviseFor && now.Sub(time.UnixMicro(old.AsOf)) >= reviseInterval

@@ -25,7 +25,7 @@ func reasonOf(o *reconcile.Outcome) string {
 	case o.Row == reconcile.Pending:
 		return Waiting
 	}
-	return string(o.Row) // dead, filtered, skipped, expired or unknown
+	return string(o.Row) // dead, filtered, skipped, expired, discarded or unknown
 }
 
 // setReasons sets the reason of each stop from its message's outcome in the link's group. If the group is unknown, nothing has
@@ -36,7 +36,7 @@ func (s *Survey) setReasons(ctx context.Context, judge Judge, l *Link, stops []S
 		places[i], stops[i].Reason = stops[i].place, NoGroup
 	}
 	// If the groups have different outcomes, the last in this list wins.
-	precedence := []string{NoGroup, Unknown, Dead, Retrying, Waiting}
+	precedence := []string{NoGroup, Unknown, Dead, Discarded, Retrying, Waiting}
 	for _, group := range s.possibleSenders(l) {
 		outcomes, err := judge(ctx, l.From.Topic, group, periodOf(stops), places)
 		if err != nil {

@@ -16,22 +16,23 @@ import (
 
 // Why a key has not reached the next step.
 const (
-	Consumed = "consumed" // the group acknowledged the message, and nothing followed
-	Dead     = "dead"     // it was dead-lettered
-	Retrying = "retrying" // it waits for a retry
-	Waiting  = "waiting"  // the group has not acknowledged it yet
-	Filtered = "filtered" // the group's subscription excludes it
-	Skipped  = "skipped"  // the group's offset moved past it
-	Expired  = "expired"  // retention deleted it first
-	Underway = "underway" // it is still within the usual time, or older keys are still arriving
-	Blocked  = "blocked"  // it has not reached another step either, which keys pass before this one
-	NoGroup  = "no-group" // nothing followed, and no consumer group is known to perform the step
-	Unknown  = "unknown"  // the trail has a gap, or lacks the business IDs of a message that may have followed
-	Twice    = "twice"    // it has not stopped, but has reached the step more than once; listed only on request
+	Consumed  = "consumed"  // the group acknowledged the message, and nothing followed
+	Dead      = "dead"      // it was dead-lettered
+	Retrying  = "retrying"  // it waits for a retry
+	Waiting   = "waiting"   // the group has not acknowledged it yet
+	Filtered  = "filtered"  // the group's subscription excludes it
+	Skipped   = "skipped"   // the group's offset moved past it
+	Expired   = "expired"   // retention deleted it first
+	Discarded = "discarded" // its broker group was removed by force first
+	Underway  = "underway"  // it is still within the usual time, or older keys are still arriving
+	Blocked   = "blocked"   // it has not reached another step either, which keys pass before this one
+	NoGroup   = "no-group"  // nothing followed, and no consumer group is known to perform the step
+	Unknown   = "unknown"   // the trail has a gap, or lacks the business IDs of a message that may have followed
+	Twice     = "twice"     // it has not stopped, but has reached the step more than once; listed only on request
 )
 
 // Reasons lists those values.
-var Reasons = []string{Consumed, Dead, Retrying, Waiting, Filtered, Skipped, Expired, Underway, Blocked, NoGroup, Unknown, Twice}
+var Reasons = []string{Consumed, Dead, Retrying, Waiting, Filtered, Skipped, Expired, Discarded, Underway, Blocked, NoGroup, Unknown, Twice}
 
 // Limits of an exact list.
 const (
@@ -48,7 +49,7 @@ var ErrTooManyStopped = errors.New("more than 200,000 keys have stopped")
 
 // A Reason counts the keys that have stopped for one reason.
 type Reason struct {
-	// consumed (and nothing followed), dead, retrying, waiting, filtered, skipped, expired, underway (within the usual time, or behind older keys that still arrive), blocked (it has not reached a step that comes first), no-group (no consumer group is known to perform the step), unknown or twice (it has arrived more than once)
+	// consumed (and nothing followed), dead, retrying, waiting, filtered, skipped, expired, discarded (with its broker group), underway (within the usual time, or behind older keys that still arrive), blocked (it has not reached a step that comes first), no-group (no consumer group is known to perform the step), unknown or twice (it has arrived more than once)
 	Reason string `json:"reason"`
 	Keys   int    `json:"keys"` // number of keys
 	Text   string `json:"text"` // both as a phrase
@@ -126,7 +127,7 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 		switch {
 		case stop.claimsAbsence() && r.pace.IsUnderway(stop.StoredMicros, s.q.NowMicros):
 			stop.Reason = Underway
-		case isRecent && (stop.Reason == Waiting || stop.Reason == Unknown):
+		case isRecent && (stop.Reason == Waiting || stop.Reason == Unknown && coverage.Removals.Of(stop.place.Broker) == nil):
 			stop.Reason = Underway
 		case stop.claimsAbsence() && hasGap:
 			stop.Reason = Unknown

@@ -131,6 +131,7 @@ func (j *Journey) Annotate(topics []inspect.Topic, c *trail.Coverage, nowMicros 
 	j.findCauses()
 	j.findDuplicates()
 	j.findOvertaking(nowMicros)
+	j.findRemoved(c.Removals)
 	if c.CurrentState("").Holds() {
 		j.findUnreadTopics(topics)
 	}

@@ -2,17 +2,19 @@ package journey
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // A Note is a sentence about stops. Text is rendered from Code and Values.
 type Note struct {
-	// Code is sent-twice, sent-twice-late, bodies-unknown, overtaken, other-form, forms-unchecked, not-read or nearly-named. For a summary it is
+	// Code is sent-twice, sent-twice-late, bodies-unknown, overtaken, other-form, forms-unchecked, not-read, nearly-named or removed. For a summary it is
 	// counted, at-least, uncounted, not-indexed or shared. For the fields of business IDs it is matched, matched-and-key, also-key or also-field.
 	Code string `json:"code"`
 	// Text is the rendered sentence.
@@ -45,6 +47,9 @@ func (j *Journey) findUnreadTopics(topics []inspect.Topic) {
 			continue
 		}
 		noted[s.Topic] = true
+		if s.first.Removed && slices.ContainsFunc(s.Verdicts, concernsGroup) { // its readers' offsets went with the broker group
+			continue
+		}
 		ids := []string{}
 		if s.ID != "" {
 			ids = append(ids, s.ID)
@@ -59,6 +64,28 @@ func (j *Journey) findUnreadTopics(topics []inspect.Topic) {
 			j.note("not-read", ids, "topic", s.Topic)
 		}
 	}
+}
+
+// findRemoved notes the messages that may have been discarded with their broker group, if no verdict says what became of them.
+func (j *Journey) findRemoved(removals trail.Removals) {
+	for i := range removals {
+		var ids []string
+		for _, s := range j.Stops {
+			if s.Kind == Sent && s.Broker == removals[i].Broker && !slices.ContainsFunc(s.Verdicts, concernsGroup) {
+				ids = append(ids, s.ID)
+			}
+		}
+		if len(ids) > 0 && !removals[i].Orderly() {
+			j.Notes = append(j.Notes, RemovalNote(&removals[i], ids))
+		}
+	}
+}
+
+func concernsGroup(v verdict.Verdict) bool { return v.State != verdict.NotSubscribed }
+
+// RemovalNote returns the note that some messages were discarded with their broker group.
+func RemovalNote(r *trail.Removal, ids []string) Note {
+	return newNote("removed", ids, "count", len(ids), "gap", "fact."+trail.BrokerGroupRemoved, "brokerGroup", r.Broker, "gapFrom", r.AtMicros)
 }
 
 const groupsNamed = 3

@@ -54,6 +54,12 @@ func (d *Diagnosis) recordLedger(ctx context.Context, closed func(ledger.Frame))
 				feeds[b] = &feed{b: b, digest: new(entry.Digest)}
 			}
 		}
+		for b, f := range feeds {
+			if d.Groups.Find(b.Name) != b { // its log stays open after its removal, but its messages are no backlog
+				f.skip(r)
+				delete(feeds, b)
+			}
+		}
 		now := time.Now()
 		for _, f := range feeds {
 			if err := f.advance(r); err != nil {

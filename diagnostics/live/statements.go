@@ -14,7 +14,7 @@ import (
 
 // Statements returns the runner that makes the daily statements whenever this node leads the meta group.
 func Statements(b *view.Broker, objects *meta.Registry, rows *replicas.Set) *daily.Runner {
-	return &daily.Runner{Registry: objects, Log: b.Groups.Log, Leads: b.Groups.LeadsMeta,
+	return &daily.Runner{Registry: objects, Log: b.Groups.Log, Leads: b.Groups.LeadsMeta, Removals: rows.Store().Removals,
 		Reconcile: func(ctx context.Context, topic, group string, from, to int64) (*reconcile.Statement, error) {
 			return statement(ctx, b.Fresh(), rows, topic, group, from, to)
 		}}

@@ -102,7 +102,11 @@ func (r *Reconciliation) chainOutcome(q *queue, m *mark, c *chain) Outcome {
 		}
 	}
 	var o Outcome
-	switch {
+	switch removal := deciding.queue.removal; {
+	case deciding.dead() && removal != nil && !removal.Orderly(): // an orderly removal waits until each is resent or deleted
+		o = deciding.queue.discarded(DeadLetter, deciding.AppendedMicros)
+	case deciding.parked() && removal != nil:
+		o = deciding.queue.discarded(Retrying, deciding.AppendedMicros)
 	case deciding.dead():
 		o = proven(Dead, string(Dead), deciding.queue.log.between(deciding.AppendedMicros-clockSlack, 0))
 	case deciding.parked():

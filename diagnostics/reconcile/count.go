@@ -84,7 +84,7 @@ func (c *classifier) checkTotals(ctx context.Context, q trail.LedgerQuery, spans
 	since := c.slice.window.FromMicros - clockSlack
 	if q.FromMicros >= q.ToMicros || slices.ContainsFunc(spans, func(s trail.Span) bool {
 		k := c.queue(s.Broker, q.Topic, s.QueueID)
-		return k.Committed >= 0 && k.Committed < s.To || len(k.unread) > 0 || k.log.between(since, 0) != nil ||
+		return k.Committed >= 0 && k.Committed < s.To || len(k.unread) > 0 || k.removal != nil && !k.removal.Orderly() || k.log.between(since, 0) != nil ||
 			k.shared.between(since, c.slice.window.ToMicros+clockSlack) != nil
 	}) {
 		return nil, errIrregular

@@ -11,6 +11,9 @@ type gaps struct {
 	shared                         gapList // the part of elsewhere in which other brokers are known to have been able to deliver the same messages
 	// behind and unrecorded explain unknown outcomes that no reported gap does.
 	behind, unrecorded trail.Gap
+
+	removal *trail.Removal // nil unless the broker group was removed
+	removed trail.Gap      // removal.Cause()
 }
 
 type gapList []trail.Gap
@@ -43,6 +46,9 @@ func (r *Reconciliation) gapsOf(broker string) *gaps {
 		if gap.Code == trail.GapMigrating || gap.Code == trail.GapSplit {
 			g.shared = append(g.shared, gap)
 		}
+	}
+	if g.removal = r.coverage.Removals.Of(broker); g.removal != nil {
+		g.removed = g.removal.Cause()
 	}
 	r.gaps[broker] = g
 	return g

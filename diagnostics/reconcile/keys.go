@@ -17,7 +17,7 @@ import (
 // NotSent is the fate of a key that no message of the period has. It is not a row of a statement.
 const NotSent Row = "not-sent"
 
-// Fates lists the fates of keys.
+// Fates lists the fates that every lookup of keys counts. Discarded follows them if a key has it.
 var Fates = append(slices.Clip(Rows), NotSent)
 
 // Reasons that only keys have.
@@ -27,6 +27,7 @@ const (
 	OtherPeriod = "other-period" // Not sent: it has one outside the period
 	Scheduled   = "scheduled"    // Not sent: a scheduled message has not reached the topic, or was canceled
 	Uncommitted = "uncommitted"  // Not sent: a transaction is open, was rolled back or was discarded
+	Unreleased  = "unreleased"   // Not sent: a scheduled message or a transaction had not reached the topic when its broker group was removed
 	NotFound    = "not-found"    // Unknown: the trail has no message with the key, but has a gap
 	NotIndexed  = "not-indexed"  // Unknown: no indexed message has the value, but the period has messages whose business IDs are not indexed
 	NoField     = "no-field"     // Unknown: some messages of the period have neither a key nor the matched field, and may have the value in another
@@ -56,7 +57,7 @@ type Fate struct {
 }
 
 // urgency lists the rows, starting with those that most need attention.
-var urgency = []Row{Dead, Expired, Skipped, Unknown, Pending, Repeated, Once, Filtered}
+var urgency = []Row{Dead, Discarded, Expired, Skipped, Unknown, Pending, Repeated, Once, Filtered}
 
 // hit is a message of the period that has one of the keys.
 type hit struct {
@@ -183,7 +184,7 @@ func (r *Reconciliation) findKeys(keys []string, fates []Fate, find finder) (hit
 	}
 	q := r.keyPeriod()
 	err = find(q, func(key string, m *trail.Message) error {
-		f := byKey[key]
+		f, removal := byKey[key], r.coverage.Removals.Of(m.Broker)
 		switch {
 		case f == nil:
 		case m.Topic == q.Topic && r.contains(m):
@@ -194,7 +195,9 @@ func (r *Reconciliation) findKeys(keys []string, fates []Fate, find finder) (hit
 			r.progress(int64(min(len(hits), len(keys))), int64(2*len(keys)))
 		case gap != nil: // the gap may hide another message with the key
 		case m.Topic == q.Topic:
-			f.Reason, f.ID, f.StoredMicros = OtherPeriod, m.ID, m.AppendedMicros
+			f.Reason, f.ID, f.StoredMicros, f.Gap = OtherPeriod, m.ID, m.AppendedMicros, nil
+		case f.Reason == Never && removal != nil && !removal.Orderly():
+			f.Reason, f.ID, f.StoredMicros, f.Gap = Unreleased, m.ID, m.AppendedMicros, new(removal.Cause())
 		case f.Reason == Never && m.Parked():
 			f.Reason, f.ID, f.StoredMicros = Scheduled, m.ID, m.AppendedMicros
 		case f.Reason == Never:
@@ -248,11 +251,13 @@ func (r *Reconciliation) contains(m *trail.Message) bool {
 // Totals counts the keys that have each fate.
 func Totals(fates []Fate) []RowTotal {
 	totals := make([]RowTotal, len(Fates))
-	for i := range fates {
-		totals[slices.Index(Fates, fates[i].Row)].add(&fates[i].Outcome, 1)
-	}
 	for i := range totals {
 		totals[i].Row = Fates[i]
+	}
+	for i := range fates {
+		totals = addTo(totals, &fates[i].Outcome, 1)
+	}
+	for i := range totals {
 		totals[i].sort()
 		totals[i].render()
 	}

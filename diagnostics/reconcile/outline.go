@@ -23,13 +23,14 @@ const (
 	StageDead          Stage = "dead"
 	StageJumped        Stage = "jumped"      // a reset or the group's first offset passed it; it may have been consumed before
 	StageDeleted       Stage = "deleted"     // retention deleted it before the offset had passed it
+	StageDiscarded     Stage = "discarded"   // its broker group was removed by force before the offset had passed it
 	StageUncommitted   Stage = "uncommitted" // consumers have read past it, but the offset has not passed it
 	StageWaiting       Stage = "waiting"
 	StageNotSubscribed Stage = Stage(fate.NotSubscribed)
 	StageUnknown       Stage = "unknown"
 )
 
-var stages = []Stage{StageCommitted, StageRetried, StageDead, StageJumped, StageDeleted, StageUncommitted, StageWaiting,
+var stages = []Stage{StageCommitted, StageRetried, StageDead, StageJumped, StageDeleted, StageDiscarded, StageUncommitted, StageWaiting,
 	StageNotSubscribed, StageUnknown}
 
 // An Outline divides the messages of a period by store time and stage.
@@ -48,7 +49,7 @@ type Outline struct {
 type StageCount struct {
 	FromMicros int64 `json:"fromMicros"` // start of the interval in which they were stored, in Unix microseconds
 	// committed (the group's offset has passed them), retried, dead, jumped (a reset or the group's first offset passed
-	// them), deleted (before the offset had passed them), uncommitted (consumers have read past them), waiting, not-subscribed or unknown
+	// them), deleted (before the offset had passed them), discarded (with their broker group), uncommitted (consumers have read past them), waiting, not-subscribed or unknown
 	Stage    Stage `json:"stage"`
 	Messages int64 `json:"messages"` // number of messages
 }
@@ -69,17 +70,20 @@ func Sketch(ctx context.Context, source trail.Ledger, q Query, stepMicros int64)
 	bars, bounds := barsOf(r.recorded, stepMicros)
 	var skipped map[queueKey]trail.Offsets
 	var failed []trail.FailedCount
-	running, ctx := errgroup.WithContext(ctx)
-	running.Go(func() (err error) { skipped, err = r.findSkipped(ctx); return err })
-	running.Go(func() (err error) { failed, err = source.CountFailed(ctx, r.widened(), bounds); return err })
+	running, queries := errgroup.WithContext(ctx)
+	running.Go(func() (err error) { skipped, err = r.findSkipped(queries); return err })
+	running.Go(func() (err error) { failed, err = source.CountFailed(queries, r.widened(), bounds); return err })
 	if err := running.Wait(); err != nil {
+		return nil, err
+	}
+	if err := r.recoverOffsets(ctx); err != nil {
 		return nil, err
 	}
 	listed := slices.ContainsFunc(q.Group.Queues, func(k inspect.GroupQueue) bool { return k.Topic == q.Topic })
 	for _, t := range r.recorded {
 		counts := bars[t.FirstMicros/stepMicros][t.Broker].counts
 		// A group's state omits the queues that are drained and no longer readable.
-		if queue := r.queue(t.Broker, q.Topic, t.QueueID); t.Whole && (queue.End > 0 || !listed) {
+		if queue := r.queue(t.Broker, q.Topic, t.QueueID); t.Whole && (queue.End > 0 || !listed || queue.removal != nil) {
 			queue.countStages(t.Range, skipped[queueKey{t.Broker, q.Topic, t.QueueID}], counts)
 		} else {
 			counts[StageUnknown] += min(t.Messages, t.To-t.From)
@@ -105,6 +109,20 @@ func Sketch(ctx context.Context, source trail.Ledger, q Query, stepMicros int64)
 		}
 	}
 	return o, nil
+}
+
+// recoverOffsets sets the committed offsets in the removed broker groups from the trail's totals.
+func (r *Reconciliation) recoverOffsets(ctx context.Context) error {
+	if !slices.ContainsFunc(r.spans, func(s trail.Span) bool { return r.coverage.Removals.Of(s.Broker) != nil }) {
+		return nil
+	}
+	since := (r.period.FromMicros - clockSlack) / trail.CellMicros * trail.CellMicros
+	return r.source.Cells(ctx, r.untilNow(r.period.Topic, since), nil, activityStep, func(c *trail.Cell) error {
+		if q := r.queue(c.Broker, r.period.Topic, c.QueueID); q.removal != nil && fate.KindOf(c.Outcome).Advances() {
+			q.Committed = max(q.Committed, c.To)
+		}
+		return nil
+	})
 }
 
 // barsOf returns empty bars by interval number and broker group, and the bounds of their log positions.
@@ -164,6 +182,8 @@ func (q *queue) stageOf(offset int64, passed Stage) Stage {
 	switch {
 	case q.Broadcasts || len(q.state) > 0:
 		return StageUnknown
+	case q.removal != nil && q.deletedUnread(offset, &mark{}) == 0:
+		return q.stageAfterRemoval(offset, passed)
 	case q.Unrelated:
 		return StageNotSubscribed
 	case offset < q.Min && (offset >= q.Committed || q.deletedUnread(offset, &mark{}) > 0):
@@ -176,6 +196,18 @@ func (q *queue) stageOf(offset int64, passed Stage) Stage {
 	return StageWaiting
 }
 
+func (q *queue) stageAfterRemoval(offset int64, passed Stage) Stage {
+	switch {
+	case offset < q.Committed:
+		return passed
+	case q.removal.AtMicros == 0 || len(q.log) > 0:
+		return StageUnknown
+	case q.removal.Orderly():
+		return StageJumped
+	}
+	return StageDiscarded
+}
+
 // moveFailed moves failed messages to their own stage. Their offsets are not known, so it takes them from the stages that a
 // failed message is most likely to be in.
 func (b *bar) moveFailed(f trail.FailedCount) {
@@ -183,7 +215,7 @@ func (b *bar) moveFailed(f trail.FailedCount) {
 	if f.Dead {
 		to = StageDead
 	}
-	for _, from := range []Stage{StageCommitted, StageUncommitted, StageJumped, StageDeleted, StageWaiting, StageUnknown} {
+	for _, from := range []Stage{StageCommitted, StageUncommitted, StageJumped, StageDeleted, StageDiscarded, StageWaiting, StageUnknown} {
 		n := min(f.Messages, b.counts[from])
 		b.counts[from], b.counts[to], f.Messages = b.counts[from]-n, b.counts[to]+n, f.Messages-n
 	}

@@ -185,6 +185,9 @@ func (r *Reconciliation) queue(broker, topic string, id int32) *queue {
 	if q == nil {
 		q = &queue{gaps: r.gapsOf(broker), Queue: fate.Queue{Reader: verdict.ReaderOf(&r.query.Group, topic),
 			Now: r.coverage.ToMicros, Committed: -1, Unrelated: !r.subscribed, Survey: &fate.Survey{}}}
+		if q.removal != nil { // the group's offsets went with the broker group, and so did all messages
+			q.Removal, q.Unrelated, q.Min = q.removal, false, math.MaxInt64
+		}
 		if anywhere := r.queues[queueKey{"", topic, id}]; anywhere != nil {
 			q.unread = slices.Clip(anywhere.unread)
 		}
@@ -216,6 +219,10 @@ func (r *Reconciliation) findSpans(ctx context.Context) (err error) {
 		return r.gapsOf(broker).log.between(p.FromMicros, p.ToMicros) == nil
 	}
 	r.exact = !slices.ContainsFunc(r.query.Omitted, func(broker string) bool { return !counted(broker) })
+	for _, removal := range r.coverage.Removals {
+		existed := max(removal.AtMicros, removal.RetiredMicros) >= p.FromMicros
+		r.exact = r.exact && (!existed || counted(removal.Broker))
+	}
 	for _, l := range logged {
 		key := queueKey{l.Broker, p.Topic, l.QueueID}
 		span := trail.Span{Broker: l.Broker, QueueID: l.QueueID, Range: trail.Range{From: l.From, To: l.To}}

@@ -26,6 +26,18 @@ func (r *Reconciliation) unrecorded(q *queue, after int64) Outcome {
 		Gap: first(q.log.between(after-clockSlack, r.period.ToMicros+clockSlack), fallback)}
 }
 
+// discarded returns the outcome of a message whose last copy, a parked retry or a dead letter, was stored at the given time in a
+// broker group that was then removed.
+func (q *queue) discarded(reason string, stored int64) Outcome {
+	if gap := q.log.between(stored-clockSlack, q.removal.AtMicros); gap != nil {
+		return proven(Discarded, reason, gap)
+	}
+	if q.removal.AtMicros == 0 {
+		return Outcome{Row: Unknown, Reason: fate.RemovedUnrecorded, Gap: &q.removed}
+	}
+	return Outcome{Row: Discarded, Reason: reason, Gap: &q.removed}
+}
+
 // single returns the outcome of a message of which the group has no other copy.
 func (r *Reconciliation) single(q *queue, offset int64, m *mark) Outcome {
 	total := tally{since: m.stored}
@@ -140,11 +152,14 @@ func (r *Reconciliation) judge(q *queue, offset int64, m *mark, purpose string, 
 		row, reason = Once, FirstAttempt
 	case f.Reason == fate.TooRecent:
 		gap = first(gap, &q.behind)
-	case !slices.Contains(Rows, row):
+	case !slices.Contains(AllRows, row):
 		row = Pending
 	}
 	o := proven(row, reason, gap)
 	o.Times = total.least
+	if gap == nil && (row == Discarded || reason == fate.AfterRemoval || reason == fate.RemovedUnrecorded) {
+		o.Gap = &q.removed
+	}
 	if f.State == fate.Consumed {
 		o.Consumer = f.Consumer()
 	}

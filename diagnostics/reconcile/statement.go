@@ -23,10 +23,15 @@ const (
 	Expired  Row = "expired"  // deleted by retention before it was consumed
 	Pending  Row = "pending"  // not acknowledged yet
 	Unknown  Row = "unknown"  // the evidence does not show what happened, or how often
+
+	Discarded Row = "discarded" // its broker group was removed by force before it was consumed; listed only if there are any
 )
 
-// Rows lists the rows in the order of a statement.
-var Rows = []Row{Once, Repeated, Filtered, Dead, Skipped, Expired, Pending, Unknown}
+// Rows lists the rows that every statement has, in order. AllRows adds the one that follows them if it is not empty.
+var (
+	Rows    = []Row{Once, Repeated, Filtered, Dead, Skipped, Expired, Pending, Unknown}
+	AllRows = append(slices.Clip(Rows), Discarded)
+)
 
 // Reasons, which subdivide the rows. Filtered, Dead and Expired have only the reason that is named like the row. Skipped
 // and Unknown also have the reasons of package fate, and Pending has its states for a message that is not settled.
@@ -37,7 +42,8 @@ const (
 	Replayed     = "replayed"      // Once, Repeated and Pending: a replay delivered it
 	Redelivered  = "redelivered"   // Repeated: several retries of one failure were consumed
 	Reset        = "reset"         // Repeated: the offset moved back
-	Retrying     = "retrying"      // Pending: it waits for a retry
+	Retrying     = "retrying"      // Pending and Discarded: it waits, or waited, for a retry
+	DeadLetter   = "dead-letter"   // Discarded: its dead letter can no longer be resent
 
 	// These reasons for Unknown come with a gap.
 	Unrecorded = "unrecorded" // Unknown: the trail lacks the message
@@ -57,7 +63,7 @@ func AtLeastOnce(row Row, reason string) bool {
 type Outcome struct {
 	Row      Row
 	Reason   string
-	Gap      *trail.Gap // the cause of an unknown outcome, if it is a gap
+	Gap      *trail.Gap // the cause of an unknown outcome, if it is a gap, or of a discard
 	Times    int        // how often the group consumed the message, as far as is known
 	Replayed bool       // whether the message was replayed to the group
 	Consumer string     // the client that acknowledged its deciding copy, if that is known
@@ -81,17 +87,20 @@ type Statement struct {
 	// replay or a resend.
 	Balanced bool               `json:"balanced"`
 	Text     string             `json:"text"`     // the result in one sentence
-	Rows     []RowTotal         `json:"rows"`     // all eight rows, including the empty ones
+	Rows     []RowTotal         `json:"rows"`     // eight rows, including the empty ones, and then discarded if it has messages
 	Gaps     []verdict.Evidence `json:"gaps"`     // gaps in the evidence since the start of the period, as text
 	Coverage trail.Coverage     `json:"coverage"` // how complete the evidence is
 	// when the topic was last deleted, in Unix microseconds, if that moved the start of the period; otherwise 0
 	TopicDeletedMicros int64 `json:"topicDeletedMicros"`
+	// The last removal of a broker group by force since the start of the period, with its time in fromMicros. The scheduled messages
+	// and open transactions that it discarded never reached the topic, and are in no row.
+	ForcedRemoval *trail.Gap `json:"forcedRemoval,omitempty"`
 	trail.RepeatedSends
 }
 
 // A RowTotal is one row of a statement.
 type RowTotal struct {
-	Row      Row           `json:"row"`      // once, repeated, filtered, dead, skipped, expired, pending or unknown
+	Row      Row           `json:"row"`      // once, repeated, filtered, dead, skipped, expired, pending, unknown or discarded
 	Text     string        `json:"text"`     // name of the row
 	Messages int64         `json:"messages"` // number of messages
 	Replayed int64         `json:"replayed"` // how many of them were replayed to the group
@@ -103,7 +112,7 @@ type ReasonTotal struct {
 	Row      Row        `json:"row"`           // the row that it belongs to
 	Reason   string     `json:"reason"`        // code of the reason, such as retried, replayed or reset
 	Messages int64      `json:"messages"`      // number of messages
-	Gap      *trail.Gap `json:"gap,omitempty"` // the gap that makes the messages unknown
+	Gap      *trail.Gap `json:"gap,omitempty"` // the gap that makes the messages unknown, or the removal that discarded them
 	Text     string     `json:"text"`          // the reason as a sentence
 	Next     string     `json:"next"`          // what to do; empty if there is nothing to do
 }
@@ -157,7 +166,7 @@ func (r *Reconciliation) OverTime(ctx context.Context, stepMicros int64) (*State
 	}
 	s := r.Header()
 	for o, n := range counts {
-		s.Rows[slices.Index(Rows, o.Row)].add(&o, n)
+		s.Rows = addTo(s.Rows, &o, n)
 	}
 	for i := range s.Rows {
 		s.Rows[i].sort()
@@ -176,12 +185,27 @@ func (r *Reconciliation) Header() *Statement {
 	for _, row := range Rows {
 		s.Rows = append(s.Rows, RowTotal{Row: row})
 	}
+	for _, removal := range r.coverage.Removals {
+		if removal.Forced && removal.AtMicros >= s.FromMicros && (s.ForcedRemoval == nil || removal.AtMicros > s.ForcedRemoval.FromMicros) {
+			s.ForcedRemoval = new(removal.Cause())
+		}
+	}
 	for _, source := range []string{"", trail.SourceState, trail.SourceElsewhere} {
 		for _, g := range r.coverage.Missing(trail.Need{Source: source, FromMicros: s.FromMicros, Lag: trail.UsualLag}) {
 			s.Gaps = append(s.Gaps, verdict.GapEvidence(g))
 		}
 	}
 	return s
+}
+
+// addTo counts n messages in their row, which it appends if totals does not have it.
+func addTo(totals []RowTotal, o *Outcome, n int64) []RowTotal {
+	i := slices.IndexFunc(totals, func(t RowTotal) bool { return t.Row == o.Row })
+	if i < 0 {
+		i, totals = len(totals), append(totals, RowTotal{Row: o.Row})
+	}
+	totals[i].add(o, n)
+	return totals
 }
 
 func (t *RowTotal) add(o *Outcome, n int64) {

@@ -30,6 +30,8 @@ func (s *Statement) Localize(l catalog.Locale) {
 	doubtful := s.count(AtLeastOnce)
 	code, n := "balanced", s.Stored
 	switch {
+	case s.Messages(Discarded) > 0:
+		code, n = "discarded", s.Messages(Discarded)
 	case missed > 0:
 		code, n = "missed", missed
 	case s.Messages(Unknown) > doubtful:
@@ -47,8 +49,21 @@ func (s *Statement) Localize(l catalog.Locale) {
 	case s.Messages(Filtered) > 0:
 		code = "balanced-filtered"
 	}
-	s.Text = Section.Text(l, "statement."+code, catalog.Values("topic", s.Topic, "group", s.Group, "stored", s.Stored,
-		"n", n, "filtered", s.Messages(Filtered)))
+	noneLost := "statement.none-lost"
+	if s.ForcedRemoval != nil {
+		noneLost = "statement.full-stop"
+	}
+	sentence := func(code string, n int64) string {
+		return Section.Text(l, "statement."+code, catalog.Values("topic", s.Topic, "group", s.Group, "stored", s.Stored,
+			"n", n, "filtered", s.Messages(Filtered), "noneLost", noneLost))
+	}
+	s.Text = sentence(code, n)
+	if code == "discarded" && missed > 0 {
+		s.Text += " " + sentence("missed", missed)
+	}
+	if s.ForcedRemoval != nil {
+		s.Text += " " + Section.Text(l, "statement.removal", map[string]string{"gap": gapText(l, s.ForcedRemoval)})
+	}
 	counts := []int64{s.Deduplicated, s.IdentityReused, s.PossiblyRepeated}
 	for i, code := range []string{trail.RepeatDropped, trail.RepeatDiffers, trail.RepeatUnchecked} {
 		if counts[i] > 0 {
@@ -67,10 +82,14 @@ func (r Row) Text(l catalog.Locale) string { return Section.Text(l, "row."+strin
 func (t *ReasonTotal) Localize(l catalog.Locale) {
 	values := map[string]string{}
 	if t.Gap != nil {
-		gap := verdict.GapEvidence(*t.Gap)
-		gap.Localize(l)
-		values["gap"] = gap.Text
+		values["gap"] = gapText(l, t.Gap)
 	}
 	code := string(t.Row) + "." + t.Reason
 	t.Text, t.Next = Section.Text(l, code, values), Section.Text(l, code+".next", nil)
+}
+
+func gapText(l catalog.Locale, g *trail.Gap) string {
+	e := verdict.GapEvidence(*g)
+	e.Localize(l)
+	return e.Text
 }

@@ -35,7 +35,7 @@ func (t timeline) parts() (all []Part) {
 		all = append(all, p)
 	}
 	slices.SortFunc(all, func(a, b Part) int {
-		return cmp.Or(cmp.Compare(a.FromMicros, b.FromMicros), cmp.Compare(slices.Index(Rows, a.Row), slices.Index(Rows, b.Row)),
+		return cmp.Or(cmp.Compare(a.FromMicros, b.FromMicros), cmp.Compare(slices.Index(AllRows, a.Row), slices.Index(AllRows, b.Row)),
 			cmp.Compare(a.Reason, b.Reason))
 	})
 	return all

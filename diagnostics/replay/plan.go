@@ -294,6 +294,7 @@ func (p *Plan) warn(g *inspect.Group) {
 	}
 	add(WarnIncomplete, p.Incomplete && !j.Request.Selection.FollowsIDs())
 	add(WarnUnindexedStep, p.Incomplete && j.Request.Selection.FollowsIDs()) // such a selection rejects other gaps
+	add(WarnRemoved, slices.ContainsFunc(p.Messages, func(m trail.Message) bool { return m.Removed }))
 	add(WarnStillOnline, slices.ContainsFunc(g.ClientIDs(), func(id string) bool {
 		return slices.Contains(j.Request.Selection.Consumers, id)
 	}))

@@ -140,6 +140,9 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 		}
 	}
 	out.Messages = newestCopies(out.Messages)
+	for i := range out.Messages {
+		out.Messages[i].Removed = out.Coverage.Removals.Of(out.Messages[i].Broker) != nil
+	}
 	if q.Unfollowed != nil {
 		err := s.dropChangedKeys(ctx, sel, *q.Unfollowed, &out)
 		return out, err
@@ -198,11 +201,14 @@ func (s *Sources) affected(ctx context.Context, j *Job) (ids []string, complete 
 
 // sendToBrokers passes some of a job's messages to their broker groups, and returns the outcome of each.
 func (s *Sources) sendToBrokers(j *Job, messages []trail.Message, dryRun bool) ([]string, error) {
-	byBroker := map[string][]int{}
+	byBroker, outcomes := map[string][]int{}, make([]string, len(messages))
 	for i := range messages {
-		byBroker[messages[i].Broker] = append(byBroker[messages[i].Broker], i)
+		if m := &messages[i]; m.Removed {
+			outcomes[i] = inspect.ReplayMissing
+		} else {
+			byBroker[m.Broker] = append(byBroker[m.Broker], i)
+		}
 	}
-	outcomes := make([]string, len(messages))
 	for name, indexes := range byBroker {
 		b := inspect.ReplayBatch{Replay: j.ID, Group: j.Group, By: j.By, StartedAt: j.StartedAt, Again: j.Request.Again, DryRun: dryRun,
 			Subscriptions: j.Subscriptions, Acknowledged: j.Request.Selection.byAcknowledgment()}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -28,5 +29,33 @@ func TestDroppedIDSelectsItsOriginal(t *testing.T) {
 	j.Request.Selection.IDs[1] = "unknown"
 	if _, err := s.Select(t.Context(), j); err == nil {
 		t.Error("an unknown ID was accepted")
+	}
+}
+
+// afterRemoval is a trail whose broker group b was removed.
+type afterRemoval struct{ *cluster }
+
+func (a afterRemoval) Coverage(ctx context.Context, from, to int64) trail.Coverage {
+	c := a.cluster.Coverage(ctx, from, to)
+	c.Removals = trail.Removals{{Broker: "b", AtMicros: 1, Forced: true}}
+	return c
+}
+
+func TestMessagesOfARemovedBrokerGroupAreSkipped(t *testing.T) {
+	c, j := newCluster(4), &Job{}
+	j.Request.Selection = Selection{By: SelectStored, FromMicros: 1, ToMicros: 1000}
+	s := Sources{Trail: afterRemoval{c}, Deliver: func(broker string, b *inspect.ReplayBatch) ([]string, error) {
+		if broker == "b" {
+			t.Error("the removed broker group was asked")
+		}
+		return c.deliver(broker, b)
+	}}
+	selected, err := s.Select(t.Context(), j)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := s.send(j, selected.Messages, nil, true)
+	if want := []string{inspect.ReplayMissing, inspect.ReplayMissing, inspect.ReplayReady, inspect.ReplayMissing}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }

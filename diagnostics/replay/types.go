@@ -104,6 +104,7 @@ const (
 	WarnUnindexedStep  = "unindexed-step" // messages of the flow are left out, because their business IDs or those of the next step are not indexed
 	WarnUnacknowledged = "unacknowledged" // selected consumers hold messages that they have not acknowledged yet
 	WarnFiltersDiffer  = "filters-differ" // the group had several subscriptions to one topic
+	WarnRemoved        = "removed"        // some selected messages were discarded with a broker group that was removed
 	WarnIncomplete     = "incomplete"     // the trail has gaps, so the selection may miss messages
 	WarnUnindexed      = "unindexed"      // the business IDs of some messages are not indexed, so the selection may miss them
 )

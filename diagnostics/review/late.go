@@ -141,7 +141,7 @@ func settlementOf(r *reconcile.Run) fate.Event {
 // not meant to read the message.
 func (l *lister) waited(w *reconcile.Walk, r *reconcile.Run, stored int64) Message {
 	effect := Message{Effect: Late, Group: w.Period.Group, Topic: w.Period.Topic, AtMicros: stored, Times: 1}
-	end, lost := settlementOf(r), l.deletionOf(w, r)
+	end, lost, removal := settlementOf(r), l.deletionOf(w, r), l.past.Coverage.Removals.Of(w.Broker)
 	switch {
 	case r.State == fate.Filtered || r.Reason == fate.BeforeGroup || end.Kind == fate.Reset || end.Kind == fate.Began:
 	case lost != nil && l.inRange(lost.at): // it counts as deleted
@@ -151,6 +151,8 @@ func (l *lister) waited(w *reconcile.Walk, r *reconcile.Run, stored int64) Messa
 		effect.WaitedMicros = end.At - stored
 	case r.Reason == fate.ReadPast && !l.trackOf(w, r.QueueID).overtook(r.From): // order by key passes messages over
 	case l.trackOf(w, r.QueueID) == nil && l.readers[reader{effect.Group, effect.Topic}].since > stored: // it may have started later
+	case removal != nil && max(removal.AtMicros, removal.RetiredMicros) <= l.ReadToMicros: // its wait has no end
+		l.noteRemoval(removal)
 	default:
 		deleted := l.deleted[effect.Group]
 		effect.WaitedMicros, effect.Pending = cmp.Or(deleted, l.ReadToMicros)-stored, deleted == 0

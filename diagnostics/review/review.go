@@ -205,6 +205,11 @@ func Run(ctx context.Context, history trail.History, q Query) (*Review, error) {
 		r.addFindings()
 	}
 	r.noteGaps(&r.past.Coverage)
+	for i := range r.past.Coverage.Removals {
+		if removal := &r.past.Coverage.Removals[i]; removal.AtMicros >= r.FromMicros && removal.AtMicros <= r.ReadToMicros {
+			r.noteRemoval(removal)
+		}
+	}
 	for _, name := range q.Omitted {
 		r.addNote(noteGap, verdict.GapValues(trail.Gap{Code: trail.GapOmitted, Broker: name}))
 	}
@@ -255,6 +260,16 @@ func (r *Review) startedUp() int64 {
 		}
 	}
 	return born + startUp.Microseconds()
+}
+
+// noteRemoval notes that a removal may have discarded messages, which no effect counts.
+func (r *Review) noteRemoval(removal *trail.Removal) {
+	switch {
+	case removal.Forced:
+		r.note("discarded", "brokerGroup", removal.Broker, "at", removal.AtMicros)
+	case !removal.Orderly():
+		r.note("maybe-discarded", "brokerGroup", removal.Broker)
+	}
 }
 
 func (r *Review) noteGaps(c *trail.Coverage) {

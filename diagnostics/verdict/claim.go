@@ -73,6 +73,9 @@ func (f *facts) conclude(c claim) Verdict {
 	if c.unacknowledged && c.because.Code != "" {
 		v.Values["step"] = stepPrefix + c.because.Code
 	}
+	if v.Because == trail.BrokerGroupRemoved { // the advice depends on what the copy was waiting for
+		v.Values["step"] = stepPrefix + v.Code
+	}
 	if !Section.Has(v.Values["step"]) {
 		v.Values["step"] = stepPrefix + string(v.State)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -68,9 +69,17 @@ func (f *facts) scheduled() (claim, bool) {
 	if !m.Parked() || f.unrelated() {
 		return claim{}, false
 	}
+	cancel := cancelOf(f.life, m)
+	switch {
+	case cancel != nil || f.removal == nil:
+	case f.copies.retry != nil:
+		return f.discarded(discardedRetry), true
+	default:
+		return f.discarded(discardedScheduled), true
+	}
 	f.verdict.DueMicros = m.DueMicros
 	f.add(fact("parked", m.DueMicros, "topic", m.RealTopic, "queue", m.RealQueueID))
-	if s := cancelOf(f.life, m); s != nil {
+	if s := cancel; s != nil {
 		c := claim{state: Cancelled, since: s.AtMicros, client: s.Client, because: fact("cancelled", s.AtMicros),
 			proof: f.covered(trail.SourceLog, s.AtMicros, trail.AnyLag)}
 		if s.Client != "" {
@@ -92,7 +101,9 @@ func (f *facts) scheduled() (claim, bool) {
 
 // unrelated reports whether the group has no subscription, offsets, retries or deliveries for the message.
 func (f *facts) unrelated() bool {
-	return f.sub == nil && f.queue == nil && f.copies.retry == nil && f.copies.dead == nil && len(f.handoffs) == 0
+	// The offsets in a removed broker group are gone with it.
+	hadOffsets := f.removal != nil && slices.ContainsFunc(f.g.Queues, func(q inspect.GroupQueue) bool { return q.Topic == f.m.Topic })
+	return f.sub == nil && f.queue == nil && !hadOffsets && f.copies.retry == nil && f.copies.dead == nil && len(f.handoffs) == 0
 }
 
 // describeCopies adds the evidence of how the deciding copy was created.
@@ -134,6 +145,9 @@ func (f *facts) dead() (claim, bool) {
 	f.verdict.Attempts = max(f.verdict.Attempts, int(d.ReconsumeTimes))
 	f.add(fact("dead", d.AppendedMicros, "group", f.g.Name, "attempts", d.ReconsumeTimes, "topic", d.Topic,
 		"queue", d.QueueID, "offset", d.QueueOffset))
+	if f.removal != nil && !f.removal.Orderly() { // an orderly removal waits until each is resent or deleted
+		return f.discarded(discardedDead), true
+	}
 	c := claim{state: Dead, since: d.AppendedMicros, proof: f.allSettlements()}
 	if f.g.Deleted { // so the dead letter cannot be resent
 		c.because = fact(groupDeleted, 0, "group", f.g.Name)

@@ -40,7 +40,8 @@ type facts struct {
 	sub       *inspect.Subscription
 
 	reader   fate.Reader
-	unreadAt int64 // when retention deleted the deciding copy unread, or 0
+	removal  *trail.Removal // of the deciding copy's broker group, or nil
+	unreadAt int64          // when retention deleted the deciding copy unread, or 0
 
 	handoffs []handoff           // of all copies, oldest first
 	returns  []*trail.Settlement // send-backs, expired leases and changed invisible times of all copies
@@ -51,6 +52,7 @@ func gather(s *Send, g *inspect.Group, now int64) *facts {
 	f := &facts{copies: copiesFor(life, g.Name), life: life, g: g, now: now,
 		ambiguous: slices.Contains(s.ambiguous, g.Name)}
 	f.m = f.copies.current()
+	f.removal = life.Coverage.Removals.Of(f.m.Broker)
 	for i := range g.Queues {
 		q := &g.Queues[i]
 		if f.m.In(q.Broker, q.Topic, q.QueueID, f.m.QueueOffset, f.m.QueueOffset+1) {

@@ -33,7 +33,8 @@ func (f *facts) fate() fate.Fate {
 	c.HandledBefore = f.copies.base.Owner() != "" || slices.ContainsFunc(f.copies.all, func(k *trail.Message) bool {
 		return k.Position != f.m.Position && !k.Hidden() && f.copyOf(k).History().Most > 0
 	})
-	state := fate.Queue{Reader: f.reader, Now: f.now * 1000, Committed: -1, Online: f.g.Online, Unrelated: f.unrelated()}
+	state := fate.Queue{Reader: f.reader, Now: f.now * 1000, Committed: -1, Online: f.g.Online, Unrelated: f.unrelated(),
+		Removal: f.removal}
 	q := f.queue
 	if q != nil {
 		state.Min, state.End, state.Committed, state.LastCommit = q.Min, q.Max, q.Committed, q.LastCommit*1000
@@ -106,6 +107,8 @@ func (f *facts) word(x *fate.Fate) claim {
 			return claim{state: Deleted, since: at, because: fact("topic-deleted", at, "topic", f.m.Topic)}
 		}
 		return claim{state: Deleted, code: inspect.LiteExpired, because: fact(inspect.LiteExpired, 0)}
+	case fate.Discarded:
+		return f.discardedFate(x)
 	case fate.Delivered:
 		return f.delivered(x)
 	case fate.NotSubscribed:
@@ -142,6 +145,9 @@ func (f *facts) consumed(x *fate.Fate) claim {
 }
 
 func (f *facts) skipped(x *fate.Fate) claim {
+	if x.Reason == fate.AfterRemoval {
+		return claim{state: Skipped, code: x.Reason, since: f.removal.AtMicros, because: RemovalEvidence(f.removal)}
+	}
 	s := f.settlementOf(x.Advanced)
 	c := claim{state: Skipped, code: x.Reason, since: s.AtMicros, client: settledBy(s)}
 	if x.Reason == fate.BeforeGroup {
@@ -180,6 +186,8 @@ func (f *facts) undetermined(x *fate.Fate) claim {
 			c.client, c.since = f.handoffs[n-1].Client, f.handoffs[n-1].SentMicros
 		}
 		c.because = fact(x.Reason, 0, "client", clientOrPlaceholder(c.client), "actor", actor(c.client))
+	case fate.RemovedUnrecorded:
+		c.because = fact(x.Reason, 0, "brokerGroup", f.m.Broker)
 	case fate.NotListed:
 		c.because.AtMicros = x.Unlisted.At
 	case fate.Unexplained:

@@ -108,9 +108,14 @@ func (s *Send) lineage(nowMillis int64) (copies []Copy) {
 			c.To, c.State = m.RealTopic, halfState(life)
 		}
 		open := c.State == CopyWaits || c.State == CopyOverdue || c.State == CopyUndecided
-		if open && !life.Coverage.Prove(trail.Need{Broker: m.Broker, Source: trail.SourceLog,
-			FromMicros: m.AppendedMicros, Lag: trail.UsualLag}).Holds() {
+		switch removal := life.Coverage.Removals.Of(m.Broker); {
+		case !open:
+		case !life.Coverage.Prove(trail.Need{Broker: m.Broker, Source: trail.SourceLog, FromMicros: m.AppendedMicros, Lag: trail.UsualLag}).Holds():
 			c.State = CopyUnknown
+		case removal != nil && removal.AtMicros == 0:
+			c.State = CopyUnknown
+		case removal != nil:
+			c.State = CopyDiscarded
 		}
 		c.Localize(catalog.Locale{})
 		copies = append(copies, c)

@@ -19,6 +19,9 @@ func (f *facts) undecided() (claim, bool) {
 		c.state = Discarded
 	}
 	end := endOf(f.life)
+	if end == nil && f.removal != nil && c.state == Undecided {
+		return f.discarded(discardedHalf), true
+	}
 	if end == nil {
 		return c, true
 	}

@@ -27,7 +27,7 @@ const (
 	Cancelled     State = "cancelled"    // it was scheduled, then canceled
 	Undecided     State = "undecided"    // a half message whose transaction is open
 	RolledBack    State = "rolled-back"  // its transaction was rolled back
-	Discarded     State = "discarded"    // its transaction was never decided
+	Discarded     State = "discarded"    // its transaction was never decided, or its broker group was removed by force
 	Deduplicated  State = "deduplicated" // its transaction was committed, but repeated an earlier message
 	FilteredOut   State = "filtered"     // the subscription does not match it
 	Consumed      State = "consumed"     // delivered and acknowledged
@@ -35,7 +35,7 @@ const (
 )
 
 // order lists all states, starting with those that most need attention.
-var order = []State{Dead, Delivered, Offline, Waiting, Retrying, Expired, Deleted, Unknown, Skipped, Discarded,
+var order = []State{Dead, Delivered, Offline, Waiting, Retrying, Expired, Deleted, Discarded, Unknown, Skipped,
 	Undecided, Scheduled, RolledBack, Cancelled, FilteredOut, Consumed, Deduplicated, NotSubscribed}
 
 // Urgency ranks the states in which a group has not finished a message that was due. It is 0 for all others.

@@ -16,7 +16,7 @@ const toleratedLag = 3_000_000
 // coverage returns the coverage of a time range, with the gaps that every kind of query has.
 func (s *Reader) coverage(sh *shipping, from, to int64) trail.Coverage {
 	now := time.Now()
-	c := trail.Coverage{FromMicros: from, ToMicros: min(to, sh.progress.at)}
+	c := trail.Coverage{FromMicros: from, ToMicros: min(to, sh.progress.at), Removals: s.Removals()}
 	for i := range sh.holes {
 		h := &sh.holes[i]
 		g := trail.Gap{Code: trail.GapLost, Broker: h.Broker, FromMicros: h.FromMicros, ToMicros: h.ToMicros,
@@ -36,6 +36,12 @@ func (s *Reader) coverage(sh *shipping, from, to int64) trail.Coverage {
 	for _, e := range sh.extents {
 		if start, _, _ := sh.extent("", e.broker, trail.SourceLog); start > max(from, 0) {
 			c.Add(startGap(e.broker, trail.SourceLog, start))
+		}
+	}
+	for i := range c.Removals {
+		g, open := sh.removalGap(&c.Removals[i], now.UnixMicro())
+		if open && g.FromMicros <= to && g.ToMicros >= from {
+			c.Add(g)
 		}
 	}
 	c.Add(sh.gaps...)
@@ -140,6 +146,7 @@ func (s *Reader) coverLifecycle(ctx context.Context, l *trail.Lifecycle) error {
 		}
 	}
 	l.Coverage = c
+	s.markRemoved(l.Messages)
 	return nil
 }
 

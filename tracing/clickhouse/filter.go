@@ -135,7 +135,7 @@ func (s *Reader) inState(ctx context.Context, state string) (expr.Bool, error) {
 	switch state {
 	case trail.StateScheduled:
 		cancelled, err := s.cancelled(ctx)
-		return expr.And(parked, expr.Not(retry), notDue, expr.Not(cancelled)), err
+		return expr.And(parked, expr.Not(retry), notDue, expr.Not(cancelled), s.notRemoved()), err
 	case trail.StateFired:
 		return expr.And(col.Timing.Is(trail.TimingFired), expr.Not(inRetryTopic)), nil
 	case trail.StateCancelled:

@@ -36,6 +36,8 @@ type Options struct {
 	KeepFor   time.Duration // retention of rows; default 7 days, at least one hour
 	// Elsewhere, if not nil, returns the gaps of trail.SourceElsewhere, which are added to the coverage of every query.
 	Elsewhere func() []trail.Gap
+	// Removals, if not nil, returns the broker groups that were removed.
+	Removals func() trail.Removals
 	// IDHasher, if not nil, implements trail.BusinessIDs.IDHasher.
 	IDHasher func() *trail.IDHasher
 	// Unfocused makes the server evaluate and group every scan of stored rows, however few. Tests set it to check that SQL on a small trail.

@@ -76,6 +76,7 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 		err = s.searchWindows(ctx, &q, matches.and(unseen), to, &m)
 	}
 	if err == nil {
+		s.markRemoved(m.Messages)
 		err = s.markCancelled(ctx, m.Messages)
 	}
 	if err == nil && q.Before == "" && q.Buckets >= 0 {

@@ -19,6 +19,8 @@ const (
 	// sourceRetention marks a change of the retention. Rows before its to_time may have expired, and its to_position is
 	// the new retention in seconds.
 	sourceRetention = "retention"
+	// sourceRemoved marks that the store has the whole log of a broker group that was removed.
+	sourceRemoved = "removed"
 )
 
 // extentKey groups the blocks in ship_log by node and source. Every other row is a group of its own.
@@ -35,6 +37,7 @@ type shipping struct {
 	holes    []trail.Shipped // oldest first
 	extents  []extent
 	restores []int64       // the times up to which backups were restored
+	removed  []string      // the broker groups that have the mark sourceRemoved
 	keepFor  time.Duration // the tables' retention, which another node may have shortened
 	progress *view
 	gaps     []trail.Gap // due to an earlier retention, too many holes, or a lagging or read-only ClickHouse replica
@@ -101,6 +104,8 @@ func (s *Reader) shipping(ctx context.Context, from, to int64, topic string) (sh
 		switch e.source {
 		case sourceRestore:
 			sh.restores = append(sh.restores, e.from)
+		case sourceRemoved:
+			sh.removed = append(sh.removed, e.broker)
 		case sourceRetention:
 			expired = max(expired, e.to)
 		default:

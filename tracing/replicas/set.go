@@ -46,6 +46,7 @@ type Options struct {
 	Log         *slog.Logger
 
 	Elsewhere    func() []trail.Gap     // see clickhouse.Options
+	Removals     func() trail.Removals  // see clickhouse.Options
 	Born         func() int64           // see clickhouse.Options
 	IDHasher     func() *trail.IDHasher // see clickhouse.Options
 	BlockBytes   int                    // see ship.Options
@@ -155,7 +156,7 @@ func (t *Set) onClose(f func() error) { t.closers = append(t.closers, f) }
 func (t *Set) openReplicas(ctx context.Context) error {
 	open := func(o clickhouse.Options) (*clickhouse.Store, error) {
 		o.KeepFor, o.Log, o.OwnHeader, o.Elsewhere, o.Born = t.o.KeepFor, t.o.Log, engine.ReadersHeader, t.o.Elsewhere, t.o.Born
-		o.IDHasher = t.o.IDHasher
+		o.IDHasher, o.Removals = t.o.IDHasher, t.o.Removals
 		// One node's setting must not erase every replica. An embedded engine's keeper decides for that engine.
 		c := t.o.Cluster
 		o.Guest = c != nil && (t.o.Server == nil || slices.ContainsFunc(c.IDs, func(id uint64) bool { return id < c.ID }))

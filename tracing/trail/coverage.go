@@ -37,6 +37,7 @@ const (
 	GapBeforeMigration = "before-migration" // the time is before a migration, when the clients used Apache brokers
 	GapSplit           = "both-sites"       // the old site may still have served clients after a forced promotion
 	GapSiteUnreachable = "site-unreachable" // the standby site is unreachable, and may have been promoted
+	GapRemoved         = "removed-early"    // the broker group was removed before its last records were stored
 	GapNoLeader        = "no-leader"        // the broker group has no leader that this node can reach
 )
 
@@ -57,6 +58,7 @@ type Coverage struct {
 	ToMicros   int64    `json:"toMicros"`   // end of the range, in Unix microseconds
 	Brokers    []string `json:"brokers"`    // broker groups covered; empty for all
 	Gaps       []Gap    `json:"gaps"`       // parts of the range for which evidence may be missing
+	Removals   Removals `json:"-"`          // all broker groups that were removed, whenever that happened
 }
 
 // Uncovered returns the coverage of a query that returned no usable records.

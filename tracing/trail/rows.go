@@ -51,6 +51,8 @@ type Message struct {
 	DueMicros int64 `json:"dueMicros"`
 	// when the scheduled message was canceled, in Unix microseconds; 0 if it was not
 	CancelledMicros int64 `json:"cancelledMicros"`
+	// whether the copy is no longer stored because its broker group was removed
+	Removed bool `json:"removed,omitempty"`
 	// for a retry or dead letter, the topic from which the group consumed the message
 	OriginTopic string `json:"originTopic"`
 	// for a pop retry, the consumer group, which the name %RETRY%group_topic leaves ambiguous

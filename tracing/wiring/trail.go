@@ -42,7 +42,7 @@ func (t *Trail) Open(ctx context.Context, o Options, l *stops.List) (*replicas.S
 	s := t.Groups
 	t.hadLog = o.HadLog
 	o.Node, o.Log, o.HadRows = s.Name, s.Log, o.HadLog || o.JoinedLater
-	o.OnPowerLoss, o.Elsewhere, o.Born = t.onPowerLoss, t.elsewhere, s.Born
+	o.OnPowerLoss, o.Elsewhere, o.Removals, o.Born = t.onPowerLoss, t.elsewhere, t.removals, s.Born
 	if o.BusinessIDs {
 		t.idKey = idindex.NewKey(t.Registry, s.Log)
 		l.Go(ctx, t.idKey.Run)

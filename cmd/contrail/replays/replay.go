@@ -204,6 +204,7 @@ var replayWarnings = map[string]string{
 	replay.WarnUsualShare:     "This step has never passed on nearly all keys, so some have probably stopped on purpose. The replay handles those again too.",
 	replay.WarnUnindexed:      "The business IDs of some messages in this time range are not indexed, so the selection may miss them.",
 	replay.WarnStillOnline:    "A selected consumer is still online, and may receive the replayed messages. Stop it first.",
+	replay.WarnRemoved:        "Some selected messages were discarded when their broker group was removed. Have their producers send them again.",
 	replay.WarnOffline:        "No consumer is online. The messages will wait in the group's retry topic.",
 	replay.WarnPaused:         "The group is paused. The replay waits until you resume what is paused.",
 	replay.WarnFiltersDiffer:  "The group had several subscriptions to one topic. A message that matches any of them is replayed.",

@@ -128,14 +128,22 @@ func printSchedules(w io.Writer, all []api.StatementSchedule) {
 		fmt.Fprintln(w, "No daily statements are kept. Start with contrail statements keep.")
 		return
 	}
+	rows := reconcile.Rows
+	for _, s := range all {
+		for _, d := range s.Days {
+			if d.Statement.Messages(reconcile.Discarded) > 0 {
+				rows = reconcile.AllRows
+			}
+		}
+	}
 	fmt.Fprint(w, "TOPIC\tGROUP\tDAY\tSTORED")
-	for _, row := range reconcile.Rows {
+	for _, row := range rows {
 		fmt.Fprint(w, "\t", strings.ToUpper(string(row)))
 	}
 	fmt.Fprintln(w)
 	for _, s := range all {
 		if len(s.Days) == 0 {
-			fmt.Fprintf(w, "%s\t%s\tnone yet%s\n", cli.OneLine(s.Topic), cli.OneLine(s.Group), strings.Repeat("\t-", 1+len(reconcile.Rows)))
+			fmt.Fprintf(w, "%s\t%s\tnone yet%s\n", cli.OneLine(s.Topic), cli.OneLine(s.Group), strings.Repeat("\t-", 1+len(rows)))
 		}
 		for _, d := range s.Days {
 			atLeast := ""
@@ -143,8 +151,8 @@ func printSchedules(w io.Writer, all []api.StatementSchedule) {
 				atLeast = "at least "
 			}
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s%d", cli.OneLine(s.Topic), cli.OneLine(s.Group), d.Day, atLeast, d.Statement.Stored)
-			for _, row := range d.Statement.Rows {
-				fmt.Fprint(w, "\t", row.Messages)
+			for _, row := range rows {
+				fmt.Fprint(w, "\t", d.Statement.Messages(row))
 			}
 			fmt.Fprintln(w)
 		}

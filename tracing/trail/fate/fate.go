@@ -16,8 +16,9 @@ const (
 	Consumed      State = "consumed"
 	Filtered      State = "filtered"
 	Skipped       State = "skipped"
-	Expired       State = "expired" // retention deleted it
-	Deleted       State = "deleted" // its topic was deleted
+	Expired       State = "expired"   // retention deleted it
+	Deleted       State = "deleted"   // its topic was deleted
+	Discarded     State = "discarded" // its broker group was removed by force
 	Delivered     State = "delivered"
 	Retrying      State = "retrying"
 	Waiting       State = "waiting"
@@ -30,7 +31,12 @@ const (
 	ByReset     = "reset"
 	BeforeGroup = "before-group" // the group started at a later offset
 	Moved       = "moved"        // a client moved the offset past it
+	// AfterRemoval means that the group did not read the topic yet, or only broadcast, when the broker group was removed without force.
+	AfterRemoval = "after-removal"
 )
+
+// InFlight is the reason for Discarded if a handler may have finished the message.
+const InFlight = "in-flight"
 
 // Reasons for Unknown.
 const (
@@ -47,6 +53,8 @@ const (
 	Unsettled   = "unsettled"   // the offset is past it, but no settlement is recorded
 	ReadPast    = "read-past"   // a consumer has read past it, but no delivery is recorded
 	TooRecent   = "too-recent"  // another node may not have shipped the deciding records yet
+
+	RemovedUnrecorded = "removed-unrecorded" // an earlier release removed its broker group, and recorded neither when nor how
 )
 
 // A Queue is the group's current state in the queue of a copy.
@@ -61,6 +69,8 @@ type Queue struct {
 	Unrelated  bool // the group has neither a subscription nor offsets for the topic
 	Deleted    bool // the queue was a lite topic that no longer exists
 	ByKey      bool // the group can receive later messages first
+	// Removal is set if the queue's broker group was removed. The offsets are then unknown.
+	Removal *trail.Removal
 	// Survey is set by a caller that has read the records of the whole queue up to one moment, and asks for the fate at
 	// that moment. The offsets above are then allowed to be ahead of the records.
 	Survey *Survey
@@ -97,7 +107,7 @@ func (n Needs) journal(until int64, lag time.Duration) Needs {
 // A Fate is what became of a copy, provided that the evidence in Needs is complete.
 type Fate struct {
 	State  State
-	Reason string // set for Skipped and Unknown
+	Reason string // set for Skipped and Unknown, and sometimes for Discarded
 	Needs  Needs
 	History
 }
@@ -122,7 +132,7 @@ func Of(c *Copy, q *Queue) Fate {
 	case Expired, Deleted:
 		reason = ThenDeleted
 	}
-	f.Needs.EarlierCopies = reason != ""
+	f.Needs.EarlierCopies = reason != "" || f.State == Discarded
 	if reason != "" && f.handled(c) {
 		f.State, f.Reason = Unknown, reason
 	}
@@ -252,8 +262,11 @@ func (f *Fate) unsettled(c *Copy, q *Queue) {
 	readPast := q.Online && q.Next > c.Offset && !q.ByKey
 	// The recorded deliveries had gone beyond the copy by the survey's moment.
 	reachedInSurvey := surveyed && c.Offset < q.Survey.Reached
+	deletedFirst := q.Removal != nil && c.DeletedAt > 0 && c.DeletedAt < cmp.Or(q.Removal.AtMicros, q.Removal.RetiredMicros)
 
 	switch {
+	case q.Removal != nil && !deletedFirst:
+		f.removed(c, q)
 	case c.DeletedAt > 0: // its topic was deleted
 		f.set(Deleted, "", Needs{Log: Present}.journal(c.DeletedAt, trail.AnyLag))
 
@@ -302,6 +315,33 @@ func (f *Fate) unsettled(c *Copy, q *Queue) {
 		f.set(Waiting, "", current)
 	default: // only complete journals prove that no pull or pop has delivered it or filtered it out
 		f.set(Waiting, "", everything)
+	}
+}
+
+// removed decides the fate of an unsettled copy whose broker group was removed. Nothing can happen to it any more, so the records
+// up to the removal decide.
+func (f *Fate) removed(c *Copy, q *Queue) {
+	end, received := cmp.Or(q.Removal.AtMicros, Present), f.Deliveries > 0
+	log := Needs{Log: end}
+	// Only complete journals prove that no consumer has received it.
+	all := log.journal(end, trail.AnyLag)
+	switch {
+	case received && q.Broadcasts:
+		f.set(Unknown, Broadcast, Needs{Log: cmp.Or(f.Received.At, Present)})
+	case q.Unrelated:
+		f.set(NotSubscribed, "", Needs{Offsets: true})
+	case q.Removal.AtMicros == 0:
+		f.set(Unknown, RemovedUnrecorded, log)
+	case f.Returned.Kind != 0:
+		f.set(Unknown, NoRetry, log)
+	case q.Removal.Orderly() && received: // the removal found the group's offset past it
+		f.set(Unknown, Unsettled, all)
+	case q.Removal.Orderly():
+		f.set(Skipped, AfterRemoval, all)
+	case f.handled(c):
+		f.set(Discarded, InFlight, log)
+	default:
+		f.set(Discarded, "", all)
 	}
 }
 

@@ -118,6 +118,11 @@ func (x *explanation) message(l *api.MessageLife) {
 		if len(x.Parts) > parts {
 			continue
 		}
+		if r := l.Life.Coverage.Removals.Of(s.Broker); r != nil && !r.Orderly() {
+			n := journey.RemovalNote(r, []string{m.ID})
+			n.Localize(x.locale)
+			x.addCaveat(n.Text)
+		}
 		if p := l.Life.Coverage.CurrentState(s.Broker); p.Holds() {
 			x.add(x.text("no-group", "topic", s.Topic), "")
 		} else {

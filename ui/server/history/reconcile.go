@@ -90,7 +90,7 @@ func wholeCells(step int64) int64 {
 // A rowQuery selects the messages of a reconciliation.
 type rowQuery struct {
 	pairRange
-	Row    string `query:"row" doc:"Filter by row: once, repeated, filtered, dead, skipped, expired, pending or unknown."`
+	Row    string `query:"row" doc:"Filter by row: once, repeated, filtered, dead, skipped, expired, pending, unknown or discarded."`
 	Reason string `query:"reason" doc:"Filter by the code of a reason within the row."`
 }
 
@@ -144,16 +144,16 @@ func parsePosition(text string) (*reconcile.Position, error) {
 func (in *rowQuery) selection(limit int) (reconcile.Selection, error) {
 	s := reconcile.Selection{Row: reconcile.Row(strings.ToLower(in.Row)), Reason: strings.ToLower(in.Reason), Limit: limit}
 	var rows []string
-	for _, row := range reconcile.Rows {
+	for _, row := range reconcile.AllRows {
 		rows = append(rows, string(row))
 	}
 	exists := func(row reconcile.Row) bool {
 		return (s.Row == "" || s.Row == row) && reconcile.Section.Has(string(row)+"."+s.Reason)
 	}
-	if s.Row != "" && !slices.Contains(reconcile.Rows, s.Row) {
+	if s.Row != "" && !slices.Contains(reconcile.AllRows, s.Row) {
 		return s, call.BadParam("row", string(s.Row), call.OneOf(rows...))
 	}
-	if s.Reason != "" && !slices.ContainsFunc(reconcile.Rows, exists) {
+	if s.Reason != "" && !slices.ContainsFunc(reconcile.AllRows, exists) {
 		return s, call.BadParam("reason", s.Reason, "a reason that the statement lists for the row")
 	}
 	return s, nil

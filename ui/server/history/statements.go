@@ -60,15 +60,18 @@ func ExportDailyStatements(c *call.Call, in *statementsExport, file *call.Downlo
 	if len(all) == 0 {
 		return noStatements()
 	}
-	table, err := in.startTable(file, "statements", append(columns, "replayed", "exact", "balanced", "asOf"))
+	table, err := in.startTable(file, "statements", append(columns, "replayed", "exact", "balanced", "asOf", string(reconcile.Discarded)))
 	for i := 0; err == nil && i < len(all[0].Days); i++ {
 		d := &all[0].Days[i]
 		cells, replayed := []any{d.Day, d.Statement.Topic, d.Statement.Group, d.Statement.Stored}, int64(0)
 		for _, row := range d.Statement.Rows {
-			cells, replayed = append(cells, row.Messages), replayed+row.Replayed
+			replayed += row.Replayed
+		}
+		for _, row := range reconcile.Rows {
+			cells = append(cells, d.Statement.Messages(row))
 		}
 		err = table.row(d, append(cells, replayed, d.Statement.Exact, d.Statement.Balanced,
-			call.TimeOf(d.Statement.AsOfMicros/1000))...)
+			call.TimeOf(d.Statement.AsOfMicros/1000), d.Statement.Messages(reconcile.Discarded))...)
 	}
 	return errors.Join(err, table.end(""))
 }

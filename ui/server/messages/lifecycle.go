@@ -3,6 +3,7 @@ package messages
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -77,7 +78,7 @@ func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) a
 		return out
 	}
 	c.Store.AddBodySums(ctx, out.Life.Messages)
-	groups := groupsOf(c, &out.Life)
+	groups := groupsOf(c, ctx, &out.Life)
 	addOmitted(c.Omitted, &out.Life.Coverage)
 	out.Verdicts = verdict.Of(out.Life.Messages[0], out.Life, groups, out.Now)
 	if t, _ := c.Broker.InspectTopic(out.Life.Messages[0].UserTopic()); t.HiddenGroups { // never claim that no group reads it
@@ -154,8 +155,9 @@ func rebuild(out *api.MessageLife, m trail.Message) {
 }
 
 // groupsOf returns the consumer groups that subscribe to or have handled a message, with their queues.
-func groupsOf(c *call.Call, life *trail.Lifecycle) []inspect.Group {
-	var names []string
+func groupsOf(c *call.Call, ctx context.Context, life *trail.Lifecycle) []inspect.Group {
+	former := formerReaders(c, ctx, life)
+	names := slices.Collect(maps.Keys(former))
 	for i := range life.Messages {
 		m := &life.Messages[i]
 		if t, ok := c.Broker.InspectTopic(m.Destination()); ok {
@@ -179,6 +181,9 @@ func groupsOf(c *call.Call, life *trail.Lifecycle) []inspect.Group {
 		if !ok {
 			g = inspect.Group{Name: name, Deleted: wouldFindGroup(c, name)} // the trail still has its records
 		}
+		if topic, ok := former[name]; ok && len(verdict.ReaderOf(&g, topic).Filters) == 0 {
+			g.Subscriptions = append(slices.Clip(g.Subscriptions), inspect.Subscription{Topic: topic, Expression: "*"})
+		}
 		for i := range life.Messages {
 			if m := &life.Messages[i]; message.IsLite(m.QueueID) {
 				if q, ok := c.Broker.InspectLiteQueue(m.Broker, name, m.Topic, m.QueueID); ok {
@@ -189,6 +194,31 @@ func groupsOf(c *call.Call, life *trail.Lifecycle) []inspect.Group {
 		groups = append(groups, g)
 	}
 	return groups
+}
+
+// formerReaderAge is how long before the removal of a broker group a consumer group must have read a topic to count as its reader.
+const formerReaderAge = 24 * time.Hour
+
+// formerReaders returns, with that topic, the groups that read a message's topic before its broker group was removed by force. The
+// broker may have forgotten them, because their offsets went with the broker group.
+func formerReaders(c *call.Call, ctx context.Context, life *trail.Lifecycle) map[string]string {
+	m := &life.Messages[0]
+	r := life.Coverage.Removals.Of(m.Broker)
+	if r == nil || r.Orderly() {
+		return nil
+	}
+	type query struct{ broker, topic string }
+	topic, end := m.UserTopic(), time.UnixMicro(max(r.AtMicros, r.RetiredMicros)).Add(time.Minute)
+	rates, _ := trail.Shared(ctx, query{r.Broker, topic}, func() ([]trail.Rate, error) { // the other groups' verdicts hold without them
+		return c.Trail.Rates(ctx, end.Add(-formerReaderAge).UnixMicro(), end.UnixMicro(), formerReaderAge.Microseconds(), topic, "")
+	})
+	readers := map[string]string{}
+	for _, rate := range rates {
+		if rate.Group != "" {
+			readers[rate.Group] = topic
+		}
+	}
+	return readers
 }
 
 // wouldFindGroup reports whether a lookup would have found a group if it existed.
@@ -291,6 +321,8 @@ func gone(c *call.Call, id string, life *trail.Lifecycle) error {
 		cause := "retention has deleted the body"
 		if life.DeletedMicros(&life.Messages[0]) != 0 {
 			cause = "the body was deleted with its topic"
+		} else if m := &life.Messages[0]; m.Removed {
+			cause = "the body was discarded when broker group " + m.Broker + " was removed"
 		}
 		p.Status, p.Next = http.StatusGone, cause+", but the lifecycle is still available"
 	}

@@ -100,6 +100,8 @@ func stateWithoutVerdicts(life *trail.Lifecycle) string {
 	switch {
 	case len(life.Messages) == 0 || has(trail.GapOmitted):
 		return string(verdict.Unknown)
+	case slices.ContainsFunc(life.Coverage.Removals, func(r trail.Removal) bool { return r.Forced && r.Broker == life.Messages[0].Broker }):
+		return string(verdict.Discarded)
 	case has(trail.GapHiddenGroups):
 		return api.OutcomeHiddenGroups
 	}

@@ -35,6 +35,9 @@ func (p *Printer) message(l *api.MessageLife) {
 		})
 	}
 	p.waterfall(&j)
+	if m.Removed && len(l.Verdicts) == 0 {
+		p.line(p.note(journey.RemovalNote(&trail.Removal{Broker: m.Broker}, []string{m.ID})))
+	}
 	id := cmp.Or(l.BusinessID, &trail.BusinessID{})
 	p.line(p.text("message", "id", m.ID, "keys", cut(clean(strings.Join(m.Keys, " ")), maxNameWidth), "field", id.Field, "value", id.Value))
 }

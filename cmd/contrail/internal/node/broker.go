@@ -42,6 +42,9 @@ func (n *node) startBrokers(ctx context.Context) error {
 	if n.conf.Replication.On() {
 		return n.startMembers(ctx)
 	}
+	if err := n.groups.Topo.Load(n.conf.Dir); err != nil { // only the restore of a cluster leaves one
+		n.log.Warn("cannot read which broker groups were removed before the restore", "err", err)
+	}
 	advertised, store, err := n.conf.Advertised()
 	if err != nil {
 		return err

@@ -26,6 +26,7 @@ type fixture struct {
 	step       int64            // time between two rows
 	next       map[string]int64 // the next offset, by broker group and topic
 	broker     string
+	removals   trail.Removals
 }
 
 func newFixture() *fixture {
@@ -113,7 +114,7 @@ func (f *fixture) event(node, kind string, detail map[string]string) {
 
 // open stores the trail, and returns the query for all of it. Rows whose ID is "lost" are only in the log.
 func (f *fixture) open(t *testing.T) (*clickhouse.Reader, reconcile.Query) {
-	store := openStore(t)
+	store := openStore(t, f.removals...)
 	block := store.NewBlock()
 	for i := range f.Messages {
 		if f.Messages[i].ID != "lost" {
@@ -139,6 +140,9 @@ func (f *fixture) open(t *testing.T) (*clickhouse.Reader, reconcile.Query) {
 
 func (f *fixture) log(topic string, fromMillis, toMillis int64) (all []inspect.QueueSpan, _ error) {
 	for _, broker := range []string{"a", "b"} {
+		if f.removals.Of(broker) != nil {
+			continue
+		}
 		s := inspect.QueueSpan{Broker: broker, Max: f.next[broker+topic]}
 		for _, m := range f.Messages {
 			if m.Broker == broker && m.Topic == topic && m.AppendedMicros/1000 < toMillis {

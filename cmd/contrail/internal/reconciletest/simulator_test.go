@@ -288,7 +288,7 @@ var rowsOfVerdicts = map[verdict.State][]reconcile.Row{
 	verdict.Consumed: {reconcile.Once, reconcile.Repeated}, verdict.FilteredOut: {reconcile.Filtered},
 	verdict.Dead: {reconcile.Dead}, verdict.Skipped: {reconcile.Skipped}, verdict.Expired: {reconcile.Expired},
 	verdict.Waiting: {reconcile.Pending}, verdict.Offline: {reconcile.Pending}, verdict.Delivered: {reconcile.Pending},
-	verdict.Retrying: {reconcile.Pending}, verdict.Unknown: reconcile.Rows,
+	verdict.Retrying: {reconcile.Pending}, verdict.Discarded: {reconcile.Discarded}, verdict.Unknown: reconcile.Rows,
 }
 
 // disagreement returns how the verdict on the message at a log position contradicts its row, or "" if it does not.

@@ -14,7 +14,12 @@ import { bars, totals } from '../lib/ledger'
 import { clock, date } from '../lib/time'
 
 /** The rows of a reconciliation that list a stage's messages. The other stages can span several rows. */
-const rowOf: Record<string, string> = { dead: 'dead', waiting: 'pending', 'not-subscribed': 'pending' }
+const rowOf: Record<string, string> = {
+  dead: 'dead',
+  discarded: 'discarded',
+  waiting: 'pending',
+  'not-subscribed': 'pending',
+}
 
 export function TopicLedgerChart({ topic }: { topic: Topic }) {
   const reconcilable = !topic.system && !topic.name.startsWith('%') && topic.attributes?.['message.type'] !== 'LITE'

@@ -62,6 +62,7 @@ export const flows = {
     filtered: 'Filtered out',
     skipped: 'Skipped',
     expired: 'Deleted by retention',
+    discarded: 'Discarded with a broker group',
     underway: 'Underway',
     blocked: 'Waiting for another step',
     twice: 'Arrived more than once',

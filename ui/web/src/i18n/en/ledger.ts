@@ -10,6 +10,7 @@ export const ledger = {
     dead: 'dead',
     jumped: 'offset jumped past',
     deleted: 'deleted before a commit',
+    discarded: 'discarded with a broker group',
     uncommitted: 'read, not committed',
     waiting: 'waiting',
     'not-subscribed': 'not subscribed',

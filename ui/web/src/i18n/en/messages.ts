@@ -36,6 +36,7 @@ export const messages = {
     wasDue: (t: string) => `was due ${t}`,
     half: 'half message',
     discarded: 'discarded',
+    removed: 'broker group removed',
     cancelled: (t: string) => `canceled ${t}`,
     late: (d: string) => `${d} late`,
     retry: (n: number, g: string) => `retry ${n} for ${g}`,

@@ -58,6 +58,8 @@ export const replays = {
   },
   warnings: {
     incomplete: 'The trail has gaps in this time range, so the selection and its counts may miss messages.',
+    removed:
+      'Some selected messages were discarded when their broker group was removed. Have their producers send them again.',
     'unindexed-step':
       'Some messages may be left out, because not all business IDs of these steps are indexed. Search the message bodies to check them.',
     'still-stopping':

@@ -60,6 +60,7 @@ export const flows: typeof en = {
     filtered: '被过滤',
     skipped: '被跳过',
     expired: '已过期删除',
+    discarded: '已随 Broker 组丢弃',
     underway: '在途',
     blocked: '等待其他步骤',
     twice: '多次到达',

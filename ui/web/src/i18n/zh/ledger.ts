@@ -12,6 +12,7 @@ export const ledger: typeof en = {
     dead: '死信',
     jumped: '位点跳过',
     deleted: '提交前已删除',
+    discarded: '已随 Broker 组丢弃',
     uncommitted: '已读取未提交',
     waiting: '等待投递',
     'not-subscribed': '未订阅',

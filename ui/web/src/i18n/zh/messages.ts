@@ -36,6 +36,7 @@ export const messages: typeof en.messages = {
     wasDue: (t) => `计划 ${t} 到期`,
     half: '半消息',
     discarded: '已丢弃',
+    removed: 'Broker 组已移除',
     cancelled: (t) => `${t} 取消`,
     late: (d) => `晚 ${cn(d)}`,
     retry: (n, g) => `${g} 第 ${n} 次重试`,

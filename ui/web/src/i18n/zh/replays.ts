@@ -54,6 +54,7 @@ export const replays: typeof en = {
   examples: { ready: (n) => `将重放的前 ${n} 条`, missing: (n) => `已不在存储中的前 ${n} 条` },
   warnings: {
     incomplete: '这段时间的消息轨迹有缺失，筛选结果可能不全。',
+    removed: '部分选中的消息已随被移除的 Broker 组丢弃，请由生产者重新发送。',
     'unindexed-step': '这些步骤中有部分消息的业务 ID 未建立索引，因此可能遗漏一些消息。请搜索消息体进行核对。',
     'still-stopping': '刚才仍有 Key 中断。请确认有问题的消费者已经下线，否则重放的消息也可能被它丢掉。',
     'may-be-held': '部分 Key 可能仍在应用内部（如线程池或发件箱）等待。请先排除这种情况，否则它们可能被处理两次。',

@@ -129,8 +129,8 @@ export function waitItems(m: Message, copies: Message[], lifecycle: MessageLifec
   const cancelled = cancelsOf(lifecycle).find(
     (s) => s.broker === m.broker && (s.place === m.position || s.place === last.position),
   )
-  const open = !isFired(last) && !cancelled
-  const until = isFired(last) ? last.appendedMicros : (cancelled?.atMicros ?? now)
+  const open = !isFired(last) && !cancelled && !m.removed
+  const until = isFired(last) ? last.appendedMicros : (cancelled?.atMicros ?? endOfWait(m, lifecycle, now))
   const group = ownerOf(m)
   const from = group ? m.appendedMicros : end(m)
   return [
@@ -152,6 +152,10 @@ export function waitItems(m: Message, copies: Message[], lifecycle: MessageLifec
     },
   ]
 }
+
+/** Returns until when a copy without an outcome has waited: until now, or until its broker group was removed. */
+const endOfWait = (m: Message, lifecycle: MessageLifecycle, now: number) =>
+  m.removed ? (lifecycle.verdicts.find((v) => v.because === 'broker-group-removed')?.sinceMicros ?? 0) : now
 
 const cancelsOf = (m: MessageLifecycle) => m.life.steps.filter((s) => s.name === 'cancel')
 
@@ -196,7 +200,7 @@ export function transactionItems(m: Message, lifecycle: MessageLifecycle, now: n
     error: s.error || undefined,
     raw: s,
   }))
-  const until = finalStep?.atMicros ?? now
+  const until = finalStep?.atMicros ?? endOfWait(m, lifecycle, now)
   return [
     {
       ...base,
@@ -206,7 +210,7 @@ export function transactionItems(m: Message, lifecycle: MessageLifecycle, now: n
       tone: 'own',
       from: end(m),
       to: Math.max(until, end(m) + 1),
-      open: !finalStep,
+      open: !finalStep && !m.removed,
       raw: m,
     },
     ...items,

@@ -58,7 +58,7 @@ type OpenDialog = { kind: 'cancel'; message: Message } | { kind: 'verify' }
 export function MessageActions({ id, lifecycle }: { id: string; lifecycle: MessageLifecycle }) {
   const t = useT()
   const [open, setOpen] = useState<OpenDialog | undefined>()
-  const copies = copiesOf(lifecycle)
+  const copies = copiesOf(lifecycle).filter((m) => !m.removed)
   const deadIn = [...new Set(copies.filter(isDeadLetter).map(ownerOf))]
   const pending = copies.find(
     (m) => isPending(m) && !m.cancelledMicros && !ownerOf(m) && m.dueMicros > lifecycle.now * 1000,

@@ -53,7 +53,7 @@ export function Header({ lifecycle, model, actions }: Props & { actions: ReactNo
             ? t.lifecycle.queueLater(String(m.realQueueId))
             : t.lifecycle.queue(String(m.queueId), count(m.queueOffset))}
         </span>
-        {isPending(m) && (
+        {isPending(m) && !m.removed && (
           <span>
             <span className="dim">{t.lifecycle.due}</span> <Time ms={m.dueMicros / 1000} />
           </span>

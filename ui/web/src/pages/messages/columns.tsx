@@ -219,8 +219,9 @@ export function describeState(m: MessageRow, t: Dictionary, zone: Zone): string 
         ? [w.retry(m.reconsumeTimes, owner)]
         : []
   if (m.cancelledMicros) state.push(w.cancelled(stamp(m.cancelledMicros / 1000, zone, now())))
-  else if (isPending(m))
+  else if (isPending(m) && !m.removed)
     state.push((m.dueMicros > now() * 1000 ? w.due : w.wasDue)(stamp(m.dueMicros / 1000, zone, now())))
+  if (m.removed) state.push(w.removed)
   if (isHalf(m)) state.push(w.half)
   if (isDiscarded(m)) state.push(w.discarded)
   if (isFired(m)) state.push(w.late(duration(lateMicros(m))))

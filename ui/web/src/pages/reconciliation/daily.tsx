@@ -66,6 +66,8 @@ export function DailyTab({ pair }: { pair: Pair }) {
 function Days({ days }: { days: Day[] }) {
   const w = useT().reconciliation
   const [, set] = useUrl()
+  // The last row is present only in a statement with discarded messages.
+  const rowCount = Math.max(0, ...days.map((d) => d.statement.rows.length))
   const columns = useMemo<Column<Day>[]>(
     () => [
       {
@@ -87,21 +89,26 @@ function Days({ days }: { days: Day[] }) {
         value: (d) => d.statement.stored,
         render: (d) => (d.statement.exact ? '' : '≥ ') + count(d.statement.stored),
       },
-      ...Object.entries(w.rows).map(([row, label], i): Column<Day> => ({
-        id: row,
-        label,
-        width: 96,
-        right: true,
-        value: (d) => d.statement.rows[i].messages,
-        render: ({ statement: { rows } }) => (
-          <span
-            className={toneOf(row, rows[i].messages)}
-            title={rows[i].reasons.map((r) => `${count(r.messages)}: ${r.text}`).join('\n')}
-          >
-            {count(rows[i].messages)}
-          </span>
-        ),
-      })),
+      ...Object.entries(w.rows)
+        .slice(0, rowCount)
+        .map(([row, label], i): Column<Day> => ({
+          id: row,
+          label,
+          width: 96,
+          right: true,
+          value: (d) => d.statement.rows.at(i)?.messages ?? 0,
+          render: ({ statement: { rows } }) => (
+            <span
+              className={toneOf(row, rows.at(i)?.messages ?? 0)}
+              title={rows
+                .at(i)
+                ?.reasons.map((r) => `${count(r.messages)}: ${r.text}`)
+                .join('\n')}
+            >
+              {count(rows.at(i)?.messages ?? 0)}
+            </span>
+          ),
+        })),
       {
         id: 'asOf',
         label: w.madeAt,
@@ -111,7 +118,7 @@ function Days({ days }: { days: Day[] }) {
         render: (d) => <Time ms={d.statement.asOfMicros / 1000} />,
       },
     ],
-    [w],
+    [w, rowCount],
   )
   const open = ({ statement: s }: Day) =>
     set(

@@ -9,6 +9,7 @@ const tones: Record<string, string> = {
   dead: 'bad',
   skipped: 'bad',
   expired: 'bad',
+  discarded: 'bad',
   'not-sent': 'bad',
   unknown: 'warn',
 }
