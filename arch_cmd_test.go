@@ -18,7 +18,7 @@ const program = "cmd/contrail"
 // tests. Package main, which is ".", comes last.
 var programParts = []string{
 	// Settings, and the parts of a server that depend on them.
-	"internal/terminal", "internal/certs", "internal/config", "internal/cluster",
+	"internal/terminal", "internal/certs", "internal/config",
 	"internal/sso", "internal/provision", "internal/keyring", "internal/starts",
 	// What the commands share.
 	"internal/status", "internal/apiclient", "internal/brief", "internal/connect", "internal/mcpserver", "internal/cli",

@@ -44,6 +44,7 @@ var adapters = []string{"tracing/wiring", "diagnostics/live", "alerts/source", "
 
 // alsoAllowed lists further imports of single packages.
 var alsoAllowed = map[string][]string{
+	"alerts/health":          {"broker/cluster/plan"},
 	"broker/operations/site": {"tracing/trail"},
 	"diagnostics/preview":    {"broker/state/dedup"},
 	"test/flows":             {"ui/api", "diagnostics/flows", "diagnostics/replay"},

@@ -38,16 +38,13 @@ func (a *assessment) adviceForGroup(leader uint64, group string) []any {
 		}
 	}
 	down := ""
-	if own := a.node(leader).Status; own != nil && !isFull(own) {
+	if own := a.node(leader).Status; own != nil && !own.DiskIsFull() {
 		if i := slices.IndexFunc(nodes, func(id uint64) bool { return !a.node(id).Reachable }); i >= 0 {
 			down = a.node(nodes[i]).Name
 		}
 	}
 	return append(a.freeingAdvice(nodes...), "down", down)
 }
-
-// isFull reports whether a node has so little free space that it rejects sends, or will in a moment.
-func isFull(s *inspect.NodeStatus) bool { return s.DiskFree < min(128<<20, s.DiskTotal/20) }
 
 // freeingAdvice returns the fields that say how to free space on the given nodes: a command, or a setting to lower.
 // Both may be empty.

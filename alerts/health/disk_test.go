@@ -39,3 +39,16 @@ func TestAdviceForFullDisk(t *testing.T) {
 		}
 	}
 }
+
+func TestStartingANodeComesBeforeDeleting(t *testing.T) {
+	a := assessment{groups: []inspect.BrokerGroup{{Name: "a", Members: []inspect.BrokerMember{{ID: 1}, {ID: 2}, {ID: 3}}}},
+		ClusterHealth: &inspect.ClusterHealth{Nodes: []inspect.NodeHealth{
+			{ID: 1, Name: "one"},
+			{ID: 2, Reachable: true, Status: &inspect.NodeStatus{DiskTotal: 1000, DiskFree: 500}},
+			{ID: 3, Reachable: true, Status: &inspect.NodeStatus{DiskTotal: 1000, SuggestedKeepBytes: 100}},
+		}}}
+	a.add(inspect.Critical, "sends-stopped", 0, "a", a.adviceForGroup(2, "a")...)
+	if p := a.Problems[0]; p.Values["down"] != "one" || strings.Contains(p.Next, "--keep-bytes") {
+		t.Errorf("%+v", p)
+	}
+}

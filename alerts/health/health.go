@@ -230,6 +230,7 @@ func (a *assessment) checkTopology(c *inspect.Cluster) {
 		if change.State == inspect.Failed {
 			a.add(inspect.Warning, "change-failed", 0, change.Subject, "error", change.Values["error"])
 		}
+		a.checkStuck(change)
 	}
 	for _, n := range c.Nodes {
 		if n.Drained {

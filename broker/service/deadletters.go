@@ -2,7 +2,9 @@ package service
 
 import (
 	"errors"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -378,3 +380,34 @@ type deadLetterKey struct {
 }
 
 func letterKey(group string, offset int64) uint64 { return shard.KeyOf(deadLetterKey{group, offset}) }
+
+// maxExaminedLetters limits the dead letters that ObstaclesTo reads. It is unknown whether any others were resent.
+const maxExaminedLetters = 50_000
+
+// ObstaclesTo implements inspect.Feature.
+func (s *DeadLetters) ObstaclesTo(r *inspect.Removal) (all []inspect.Obstacle) {
+	budget := maxExaminedLetters
+	for _, topic := range slices.Sorted(maps.Keys(r.Stored)) {
+		group, isDead := strings.CutPrefix(topic, DeadPrefix)
+		q := s.queue(group)
+		if !isDead || q == nil {
+			continue
+		}
+		at, end, _ := q.Bounds()
+		kept := int64(0)
+		for ; at < end && budget > 0; at, budget = at+1, budget-1 {
+			v, err := s.letter(q, at)
+			if err != nil {
+				break
+			}
+			if v != nil && s.resent(group, v) == nil {
+				kept++
+			}
+		}
+		all = append(all, discarded(kept, "dead-letters", "consumerGroup", group)...)
+		if at < end {
+			all = append(all, inspect.NewObstacle(inspect.MayDiscard, "dead-letters-unknown", "consumerGroup", group, "messages", end-at))
+		}
+	}
+	return all
+}

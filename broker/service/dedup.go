@@ -1,6 +1,9 @@
 package service
 
-import "github.com/contrailmq/contrail/broker/replica/shard"
+import (
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/replica/shard"
+)
 
 // Fits reports whether a send to topic may be added. Topics with and without deduplication need separate batches, or
 // else the latter's sends would wait for the other broker groups too, and be overtaken by later ones.
@@ -44,4 +47,14 @@ func (p *Batch) fillRepeated(r *Result, of span) (repeated bool) {
 		*r = out
 	}
 	return repeated
+}
+
+// dedupWindows returns the topics whose repeats only this broker group can still recognize.
+func (s *Service) dedupWindows(r *inspect.Removal) (all []inspect.Obstacle) {
+	for _, e := range s.store.Catalog.Sorted() {
+		if left := s.store.Shard.DeduplicatesUntil(&e.Topic).Sub(r.Now); left > 0 && e.DedupWindow() > 0 {
+			all = append(all, inspect.NewObstacle(inspect.Discards, "dedup-window", "topic", e.Name, "left", inspect.WholeSeconds(left)))
+		}
+	}
+	return all
 }

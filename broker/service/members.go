@@ -2,12 +2,10 @@ package service
 
 import (
 	"context"
-	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
-
-	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
@@ -16,12 +14,9 @@ import (
 )
 
 const (
-	confChangeTimeout = 10 * time.Second // time to commit one configuration change
-	moveTimeout       = time.Second
-	finishTimeout     = time.Second
-	learnEvery        = 500 * time.Millisecond
-	learnReportEvery  = 10 * time.Second // interval between progress events for a learner
-	learnTimeout      = 24 * time.Hour   // how long a new replica may take to catch up
+	moveTimeout    = time.Second
+	finishTimeout  = 3 * time.Second
+	requestTimeout = 5 * time.Second // for storing a request
 )
 
 // Members manages the replicas of the broker group.
@@ -30,7 +25,7 @@ type Members struct {
 	Retired atomic.Bool
 
 	store    *core.Store
-	changing atomic.Bool
+	changing sync.Mutex // held by Change
 }
 
 // MoveLeader starts a leadership transfer to another replica. It waits up to moveTimeout for that
@@ -80,53 +75,55 @@ func (s *Members) awaitCaughtUp(id uint64) shard.Status {
 	}
 }
 
-// Change starts adding a replica, removing one, or replacing one with another. An ID of 0 means
-// none. The change continues in the background and reports its progress as events.
+// Change stores a request to add a replica, to remove one, or to replace one with another. An ID of 0 means none. Whichever node leads
+// the group then carries it out; see package plan. A request takes the place of an earlier one that cannot go on.
 func (s *Members) Change(add, remove uint64) *core.Error {
 	if err := s.store.LeaderOnly(); err != nil {
 		return err
 	}
-	if !s.startChange() {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	next := shard.MemberRequest{Add: add, Remove: remove, Since: time.Now().UnixMilli()}
+	earlier := s.awaitEarlier(next)
+	if earlier.Pending() && earlier.Add == add && earlier.Remove == remove {
+		return nil
+	}
+	if st := s.store.Shard.Status(); earlier.Add != 0 && !next.Cancels(earlier) && st.Responds(earlier.Add) {
 		return core.Reject(core.CodeSystemBusy, "another change of the replicas of broker group %s is in progress",
 			s.store.Opts.Broker)
 	}
-	if err := s.checkChange(add, remove); err != nil {
-		s.changing.Store(false)
+	if err := s.checkChange(add, remove, earlier); err != nil {
 		return err
 	}
-	s.progress(inspect.Running, 0, journal.ReplicasChanging, "add", add, "remove", remove)
-	go func() {
-		defer s.changing.Store(false)
-		if err := s.changeMembers(add, remove); err != nil {
-			s.store.Opts.Log.Warn("cannot change the replicas", "broker", s.store.Opts.Broker, "add", add, "remove", remove,
-				"err", err)
-			s.progress(inspect.Failed, 0, journal.ReplicasNotChanged, "add", add, "remove", remove, "error", err)
-			return
-		}
-		s.progress(inspect.Done, 100, journal.ReplicasChanged, "add", add, "remove", remove)
-	}()
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	if err := s.store.Shard.RequestMembers(ctx, next); err != nil {
+		return s.store.Reject(err)
+	}
+	if earlier.Pending() {
+		s.progress(inspect.Failed, journal.ReplicasNotChanged, earlier, "error", "a later request has taken its place")
+	}
+	s.progress(inspect.Running, journal.ReplicasChanging, next)
 	return nil
 }
 
-// startChange sets s.changing and reports whether it succeeded. If a change is already in progress, it waits up to
-// finishTimeout for it to end, because a client may see the result of that change on a follower just before the leader
-// clears the flag.
-func (s *Members) startChange() bool {
-	for end := time.Now().Add(finishTimeout); !s.changing.CompareAndSwap(false, true); time.Sleep(shard.TickInterval / 5) {
-		if time.Now().After(end) {
-			return false
+// awaitEarlier gives an earlier request finishTimeout to end, unless next cancels it, and returns it if it has not. A client may see
+// its result just before the leader clears it.
+func (s *Members) awaitEarlier(next shard.MemberRequest) shard.MemberRequest {
+	for end := time.Now().Add(finishTimeout); ; time.Sleep(shard.TickInterval / 5) {
+		if earlier := s.store.Shard.RequestedMembers(); !earlier.Pending() || next.Cancels(earlier) || time.Now().After(end) {
+			return earlier
 		}
 	}
-	return true
 }
 
-func (s *Members) progress(state string, percent int, code string, fields ...any) {
+func (s *Members) progress(state, code string, r shard.MemberRequest, fields ...any) {
 	broker := s.store.Opts.Broker
 	s.store.Event(journal.NewEvent(code,
-		append(fields, "broker", broker, "subject", broker, "state", state, "percent", min(percent, 100))...))
+		append(fields, "add", r.Add, "remove", r.Remove, "broker", broker, "subject", broker, "state", state, "percent", 0)...))
 }
 
-func (s *Members) checkChange(add, remove uint64) *core.Error {
+func (s *Members) checkChange(add, remove uint64, earlier shard.MemberRequest) *core.Error {
 	st := s.store.Shard.Status()
 	voters := st.Members.Voters
 	switch {
@@ -142,14 +139,14 @@ func (s *Members) checkChange(add, remove uint64) *core.Error {
 		return core.Reject(core.CodeInvalidParameter, "node %d already has a replica of broker group %s (replicas: %v)", add,
 			s.store.Opts.Broker,
 			voters)
-	case remove != 0 && !slices.Contains(voters, remove) && !slices.Contains(st.Members.Learners, remove):
+	case remove != 0 && remove != earlier.Add && !slices.Contains(voters, remove) && !slices.Contains(st.Members.Learners, remove):
 		return core.Reject(core.CodeInvalidParameter, "node %d has no replica of broker group %s (replicas: %v)", remove,
 			s.store.Opts.Broker,
 			voters)
 	case remove == st.ID:
 		return core.Reject(core.CodeInvalidParameter, "node %d leads broker group %s: move the leader first", remove,
 			s.store.Opts.Broker)
-	case add == 0 && len(voters) == 1:
+	case add == 0 && slices.Equal(voters, []uint64{remove}):
 		return core.Reject(core.CodeInvalidParameter, "node %d has the last replica of broker group %s", remove,
 			s.store.Opts.Broker)
 	case add == 0 && !s.awaitMajority(remove):
@@ -160,82 +157,12 @@ func (s *Members) checkChange(add, remove uint64) *core.Error {
 	return nil
 }
 
-// awaitMajority waits up to moveTimeout for keepsMajority, because a busy replica can be silent for a moment.
+// awaitMajority waits up to moveTimeout for a majority without the replica, because a busy replica can be silent for a moment.
 func (s *Members) awaitMajority(removed uint64) bool {
 	for end := time.Now().Add(moveTimeout); time.Now().Before(end); time.Sleep(shard.TickInterval / 5) {
-		if st := s.store.Shard.Status(); keepsMajority(&st, removed) {
+		if st := s.store.Shard.Status(); st.KeepsMajority(0, removed) {
 			return true
 		}
 	}
 	return false
-}
-
-// keepsMajority reports whether most of the voters other than removed respond to the leader.
-func keepsMajority(st *shard.Status, removed uint64) bool {
-	voters, active := 0, 0
-	for _, id := range st.Members.Voters {
-		if id == removed {
-			continue
-		}
-		voters++
-		if p, _ := st.Peer(id); id == st.ID || p.Active {
-			active++
-		}
-	}
-	return 2*active > voters
-}
-
-// changeMembers adds the new replica as a learner first. A voter that has not caught up would leave
-// the group unable to tolerate the loss of another replica.
-func (s *Members) changeMembers(add, remove uint64) error {
-	if add != 0 {
-		if err := s.learn(add); err != nil {
-			return err
-		}
-	}
-	cc := &pb.ConfChangeV2{}
-	if add != 0 {
-		cc.Changes = append(cc.Changes, &pb.ConfChangeSingle{Type: pb.ConfChangeAddNode.Enum(), NodeId: &add})
-	}
-	if remove != 0 {
-		cc.Changes = append(cc.Changes, &pb.ConfChangeSingle{Type: pb.ConfChangeRemoveNode.Enum(), NodeId: &remove})
-	}
-	if len(cc.Changes) > 1 { // joint consensus; the shard proposes the second step
-		cc.Transition = pb.ConfChangeTransitionJointExplicit.Enum()
-	}
-	return s.propose(cc)
-}
-
-func (s *Members) propose(cc *pb.ConfChangeV2) error {
-	ctx, cancel := context.WithTimeout(context.Background(), confChangeTimeout)
-	defer cancel()
-	return s.store.Shard.ChangeMembership(ctx, cc)
-}
-
-// learn adds a replica as a non-voting learner and waits until it has caught up.
-func (s *Members) learn(id uint64) error {
-	if !slices.Contains(s.store.Shard.Status().Members.Learners, id) {
-		cc := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: pb.ConfChangeAddLearnerNode.Enum(), NodeId: &id}}}
-		if err := s.propose(cc); err != nil {
-			return err
-		}
-	}
-	start, reported := time.Now(), time.Time{}
-	for time.Since(start) < learnTimeout {
-		st := s.store.Shard.Status()
-		if !st.Leads {
-			return shard.ErrNotLeader
-		}
-		p, ok := st.Peer(id)
-		if ok && p.CaughtUp(st.Commit) {
-			return nil
-		}
-		if time.Since(reported) >= learnReportEvery {
-			reported = time.Now()
-			s.progress(inspect.Running, int(100*p.Match/max(1, st.Commit)), journal.ReplicaCatchingUp,
-				"replica", id, "entry", p.Match, "entries", st.Commit)
-		}
-		time.Sleep(learnEvery)
-	}
-	return fmt.Errorf("the replica on node %d did not catch up within %s", id, learnTimeout)
 }

@@ -307,6 +307,7 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 		return
 	}
 	s.store.LastPulls.Finish(p.key(), p.Next, "")
+	s.noteBroadcast(p, p.Next)
 	s.Offsets.widen(p)
 	s.Offsets.noteDelivery(p)
 	if p.Next == p.start {
@@ -330,6 +331,7 @@ func (s *Service) pulled(p *pull) {
 		s.store.RecordPull(p.key(), core.LastPull{
 			Client: p.identity.ClientID, Offset: p.req.Offset, Millis: time.Now().UnixMilli(),
 		})
+		s.noteBroadcast(p, p.req.Offset)
 	}
 }
 

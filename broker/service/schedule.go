@@ -341,3 +341,8 @@ func (s *Schedule) readProperties(a *sendProps, run []byte, more int) *core.Erro
 	}
 	return nil
 }
+
+// ObstaclesTo implements inspect.Feature. The timers hold retries too.
+func (s *Schedule) ObstaclesTo(*inspect.Removal) []inspect.Obstacle {
+	return discarded(s.store.Timers.Counts().Pending(), "scheduled")
+}

@@ -52,6 +52,7 @@ type Service struct {
 	deferred      atomic.Int64 // requests waiting for topic creation or to cancel a message
 	deferredBytes atomic.Int64
 	leads         leadership
+	broadcasts    broadcastProgress
 	closing       sync.Once
 }
 
@@ -119,6 +120,14 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
+}
+
+// Inspecting returns a service around a shard that the caller drives, such as a shard.Stepper. It has no goroutines and no clients, and
+// serves only for reading the shard's state.
+func Inspecting(s *shard.Shard, o core.Options) *Service {
+	svc := newService(core.NewStore(o))
+	svc.store.Attach(s)
+	return svc
 }
 
 // newService creates the components and wires them together.

@@ -260,3 +260,8 @@ func (s *Transactions) List(group string, limit int) inspect.TransactionList {
 	}
 	return list
 }
+
+// ObstaclesTo implements inspect.Feature. Transactions that were given up are messages of txn.DiscardTopic.
+func (s *Transactions) ObstaclesTo(*inspect.Removal) []inspect.Obstacle {
+	return discarded(int64(s.store.Txn.Counts().Open), "transactions-open")
+}

@@ -3,16 +3,15 @@ package simulation
 import (
 	"slices"
 
-	pb "go.etcd.io/raft/v3/raftpb"
-	"google.golang.org/protobuf/proto"
-
+	"github.com/contrailmq/contrail/broker/cluster/plan"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
 // In some runs, replicas are replaced under load. A new replica with an empty disk and a new ID
 // joins as a learner. Once it has nearly caught up, it is promoted and an old replica is removed,
-// either together (joint consensus) or in two steps. Each step is derived from the leader's current
-// status, so any step can fail or be lost.
+// either together (joint consensus) or in two steps. Package plan derives each step from the leader's
+// current status, so any step can fail or be lost.
 
 // replacement is a replica replacement in progress.
 type replacement struct {
@@ -20,10 +19,7 @@ type replacement struct {
 	joint      bool
 }
 
-const (
-	maxLearnerLag   = 30 // entries that a learner may be behind when it is promoted
-	reorganizeEvery = 300 * milli
-)
+const reorganizeEvery = 300 * milli
 
 // reorganize periodically starts or advances a replacement.
 func (w *world) reorganize() {
@@ -67,58 +63,58 @@ func (w *world) beginReplacement() {
 	fresh.start()
 }
 
-// replacement takes the next step of the current replacement.
+// replacement takes the planner's next step of the current replacement.
 func (w *world) replacement() {
 	l, r := w.leader(), w.replacing
-	if l == nil {
+	if l == nil || l.shard.QueueSizes().Commands > 0 {
 		return
 	}
-	all := l.shard.Status().Members
-	old, fresh := slices.Contains(all.Voters, r.old.raft()), slices.Contains(all.Voters, r.fresh.raft())
-	switch {
-	case len(all.Outgoing) > 0: // the leader will leave the joint configuration
-	case fresh && !old:
+	s := r.state(l)
+	if all := s.Groups[0].Raft.Members; len(all.Outgoing) == 0 && !slices.Contains(all.Voters, r.old.raft()) {
 		w.replaced()
-	case fresh:
-		l.change(change(pb.ConfChangeRemoveNode, r.old))
-	case !slices.Contains(all.Learners, r.fresh.raft()):
+		return
+	}
+	step := plan.Next(s, plan.Replicas{Group: brokerGroup}).Step
+	if step.Action == "" {
+		step = plan.Next(s, plan.Led{Group: brokerGroup}).Step
+	}
+	switch c := step.Members; {
+	case step.Action == plan.ChangeMembers:
+		w.logf("%s is asked to add learner %d, promote %d and remove %d", l, c.Learner, c.Promote, c.Remove)
+		w.coveredChange(c)
+		l.shard.ChangeMembership(c)
+	case step.Action == plan.Transfer && l == r.old:
+		w.logf("%s is asked to transfer leadership to member %d", l, step.To)
+		l.shard.Transfer(step.To)
+	}
+	l.turn()
+}
+
+func (w *world) coveredChange(c shard.MemberChange) {
+	if c.Learner != 0 {
 		w.covered(Joined)
-		l.change(change(pb.ConfChangeAddLearnerNode, r.fresh))
-	case l.caughtUp(r.fresh) && r.joint:
+	}
+	if c.Promote != 0 {
 		w.covered(Promoted)
-		l.change(change(pb.ConfChangeAddNode, r.fresh), change(pb.ConfChangeRemoveNode, r.old))
-	case l.caughtUp(r.fresh):
-		w.covered(Promoted)
-		l.change(change(pb.ConfChangeAddNode, r.fresh))
 	}
 }
 
-// caughtUp reports whether the leader m considers learner nearly caught up.
-func (m *member) caughtUp(learner *member) bool {
-	s := m.shard.Status()
-	return slices.ContainsFunc(s.Peers,
-		func(p shard.Peer) bool { return p.ID == learner.raft() && p.Match+maxLearnerLag >= s.Commit })
-}
-
-func change(what pb.ConfChangeType, m *member) *pb.ConfChangeSingle {
-	id := m.raft()
-	return &pb.ConfChangeSingle{Type: &what, NodeId: &id}
-}
-
-func (m *member) change(all ...*pb.ConfChangeSingle) {
-	if m.shard.QueueSizes().Commands > 0 {
-		return
+// state returns what the leader l knows. These runs have no topology, so the replacement is a request of the group itself.
+func (r *replacement) state(l *member) *plan.State {
+	g := plan.Group{BrokerGroup: inspect.BrokerGroup{Name: brokerGroup, Leader: l.raft()}, Raft: l.shard.Status()}
+	switch {
+	case r.joint:
+		g.Request = shard.MemberRequest{Add: r.fresh.raft(), Remove: r.old.raft()}
+	case slices.Contains(g.Raft.Members.Voters, r.fresh.raft()):
+		g.Request.Remove = r.old.raft()
+	default:
+		g.Request.Add = r.fresh.raft()
 	}
-	body, err := proto.Marshal(&pb.ConfChangeV2{Changes: all})
-	if err != nil {
-		m.w.violate("change of members: %v", err)
-		return
+	s := &plan.State{Self: l.raft(), Groups: []plan.Group{g}}
+	for _, m := range l.w.members {
+		s.Nodes = append(s.Nodes, inspect.NodeHealth{ID: m.raft(), Reachable: m.up && !m.wiped, Status: &inspect.NodeStatus{}})
 	}
-	for _, one := range all {
-		m.w.logf("%s is asked: %s of member %d", m, one.GetType(), one.GetNodeId())
-	}
-	m.shard.ChangeMembers(body)
-	m.turn()
+	return s
 }
 
 // replaced finishes the replacement. The old replica keeps running for a while, and may not know

@@ -362,3 +362,227 @@ key-rotation-ready:
 key-rotation-ready.next:
   en: "If {secondary} is the new key, swap the two keys on each node. If it is the old key, remove it."
   zh: "若 {secondary} 是新密钥，请在各节点上互换两个密钥；若是旧密钥，请将其移除。"
+
+# Obstacles to changes. Those that hold a change up for good are problems too.
+cause-down:
+  en: "is down"
+  zh: "已宕机"
+cause-cannot-work:
+  en: "runs, but cannot work"
+  zh: "在运行但无法工作"
+unconsumed:
+  en: "{consumerGroup} has not consumed {messages:count|message|messages} of {topic}."
+  zh: "{consumerGroup} 尚未消费 {topic} 的 {messages:number} 条消息。"
+unconsumed.next:
+  en: "Let the group catch up, or delete it if it is no longer used."
+  zh: "请等待该消费组追平；如已不再使用，请将其删除。"
+unread:
+  en: "No consumer group reads the {messages:count|message|messages} of {topic}."
+  zh: "没有消费组读取 {topic} 的 {messages:number} 条消息。"
+unread.next:
+  en: "Consume them, or wait until retention has deleted them."
+  zh: "请消费这些消息，或等待它们过期删除。"
+broadcast-behind:
+  en: "The broadcasting consumer {client} of {consumerGroup} has not received {messages:count|message|messages} of {topic}."
+  zh: "{consumerGroup} 的广播消费者 {client} 尚未收到 {topic} 的 {messages:number} 条消息。"
+broadcast-behind.next:
+  en: "Start that consumer, or let it catch up."
+  zh: "请启动该消费者，或等待它追平。"
+broadcast-unknown:
+  en: "It is unknown how much of {topic} the broadcasting consumer {client} of {consumerGroup} has received."
+  zh: "无法得知 {consumerGroup} 的广播消费者 {client} 已收到 {topic} 的多少消息。"
+broadcast-unknown.next:
+  en: "Try again in 30 s, when it has pulled every queue."
+  zh: "请在 30 秒后重试，届时它应已拉取每个队列。"
+broadcast-offline:
+  en: "It is unknown how much of {topic} the broadcasting group {consumerGroup} has received, because its consumers are offline."
+  zh: "广播消费组 {consumerGroup} 的消费者不在线，无法得知它已收到 {topic} 的多少消息。"
+broadcast-offline.next:
+  en: "Start its consumers, and try again."
+  zh: "请启动它的消费者后重试。"
+scheduled:
+  en: "{messages:count|scheduled message or retry is|scheduled messages or retries are} not due yet."
+  zh: "有 {messages:number} 条定时消息或重试尚未到期。"
+scheduled.next:
+  en: "Wait for them, or cancel them; see contrail schedule list."
+  zh: "请等待其到期或将其取消，参见 contrail schedule list。"
+transactions-open:
+  en: "{messages:count|transaction is|transactions are} open."
+  zh: "有 {messages:number} 个事务尚未结束。"
+transactions-open.next:
+  en: "Wait for their producers, or decide them; see contrail txn list."
+  zh: "请等待生产者处理或手动决定，参见 contrail txn list。"
+dead-letters:
+  en: "{consumerGroup} has {messages:count|dead letter that was|dead letters that were} not resent."
+  zh: "{consumerGroup} 有 {messages:number} 条死信尚未重发。"
+dead-letters.next:
+  en: "See contrail dlq list {consumerGroup}."
+  zh: "参见 contrail dlq list {consumerGroup}。"
+dead-letters-unknown:
+  en: "It is unknown whether {messages:count|further dead letter|further dead letters} of {consumerGroup} {messages:plural|was|were} resent."
+  zh: "无法得知 {consumerGroup} 的另外 {messages:number} 条死信是否已重发。"
+dead-letters-unknown.next:
+  en: "See contrail dlq list {consumerGroup}."
+  zh: "参见 contrail dlq list {consumerGroup}。"
+dedup-window:
+  en: "The deduplication of {topic} needs this broker group for another {left:duration}, to recognize repeats of its messages."
+  zh: "{topic} 的去重在接下来的 {left:duration}内仍需要该 Broker 组来识别重复发送。"
+dedup-window.next:
+  en: "Wait that long, or shorten the topic's --dedup-window."
+  zh: "请等待这段时间，或缩短该主题的 --dedup-window。"
+sends-may-arrive:
+  en: "Messages may still arrive from producers with older routes."
+  zh: "使用旧路由的生产者可能仍会发来消息。"
+sends-may-arrive.next:
+  en: "Try again in {left:duration}."
+  zh: "请在 {left:duration}后重试。"
+replay-running:
+  en: "The replay {replay} for {consumerGroup} may still need messages of this broker group; their number is unknown."
+  zh: "{consumerGroup} 的回放 {replay} 可能仍需要该 Broker 组的消息，数量未知。"
+replay-running.next:
+  en: "Wait for it, or stop it; see contrail replay list."
+  zh: "请等待其完成或将其停止，参见 contrail replay list。"
+not-backed-up:
+  en: "The messages since the last backup, at {since:time}, could never be restored."
+  zh: "上次备份（{since:time}）之后的消息将永远无法恢复。"
+not-backed-up.next:
+  en: "Run contrail backup first."
+  zh: "请先运行 contrail backup。"
+topic-only-here:
+  en: "The topic {topic} is in no other broker group."
+  zh: "主题 {topic} 不在任何其他 Broker 组中。"
+topic-only-here.next:
+  en: "Run contrail topic set {topic} --extend-to {meta}."
+  zh: "请运行 contrail topic set {topic} --extend-to {meta}。"
+topics-unknown:
+  en: "The topics and consumer groups of {group} are unknown, because none of its replicas responds."
+  zh: "{group} 没有副本响应，无法得知它的主题和消费组。"
+topics-unknown.next:
+  en: "Start its nodes first."
+  zh: "请先启动它的节点。"
+contents-unled:
+  en: "It is unknown what {group} holds, because it has no leader."
+  zh: "{group} 没有主节点，无法得知其中的内容。"
+contents-unled.next:
+  en: "Start its nodes first. --force removes it anyway."
+  zh: "请先启动它的节点。--force 会照样移除。"
+contents-unknown:
+  en: "It is unknown what {group} holds, because its leader has not answered: {error}"
+  zh: "{group} 的主节点没有应答，无法得知其中的内容：{error}"
+contents-unknown.next:
+  en: "Try again."
+  zh: "请重试。"
+removed-earlier:
+  en: "It is unknown here what the earlier removal of {group} has discarded."
+  zh: "此处无法得知先前移除 {group} 时丢弃了什么。"
+removed-earlier.next:
+  en: "See contrail audit."
+  zh: "参见 contrail audit。"
+more-obstacles:
+  en: "{count:count|further entry is|further entries are} not listed."
+  zh: "另有 {count:number} 项未列出。"
+more-obstacles.next:
+  en: "Remove the listed obstacles, and check again."
+  zh: "请先排除已列出的障碍，再重新检查。"
+has-standby:
+  en: "A broker group cannot be retired in a cluster with a standby site."
+  zh: "有备用站点的集群不能停写 Broker 组。"
+has-standby.next:
+  en: "Keep the group, or take the standby site out of the configuration first."
+  zh: "请保留该组，或先从配置中移除备用站点。"
+migrating:
+  en: "A broker group cannot be retired during a migration."
+  zh: "迁移期间不能停写 Broker 组。"
+migrating.next:
+  en: "Finish the migration first."
+  zh: "请先完成迁移。"
+version-unknown:
+  en: "The version of node {node} is unknown, because it does not respond, and an older one would forget the change."
+  zh: "节点 {node} 没有响应，版本未知，而旧版本会丢失此变更。"
+version-unknown.next:
+  en: "Start or replace it first."
+  zh: "请先启动或替换它。"
+version-differs:
+  en: "Node {node} runs version {version}, not {own}."
+  zh: "节点 {node} 运行的版本是 {version}，而不是 {own}。"
+version-differs.next:
+  en: "Finish the upgrade first."
+  zh: "请先完成升级。"
+being-removed:
+  en: "{group} rejects writes, because it is being removed."
+  zh: "{group} 正在被移除，因此拒绝写入。"
+being-removed.next:
+  en: "If it is not removed, it accepts them again in {left:duration}."
+  zh: "如果未被移除，它将在 {left:duration}后恢复写入。"
+replacement-unusable:
+  en: "The replacement of node {node} is stuck, because node {replacement} {cause:phrase}."
+  zh: "节点 {node} 的替换已停滞，因为节点 {replacement} {cause:phrase}。"
+replacement-unusable.next:
+  en: "Bring node {replacement} back, or choose another node: contrail cluster drain {drain} --replace-by NODE"
+  zh: "请恢复节点 {replacement}，或另选节点：contrail cluster drain {drain} --replace-by NODE"
+new-member-unusable:
+  en: "The new replica of {group} is stuck, because node {node} {cause:phrase}."
+  zh: "{group} 的新副本已停滞，因为节点 {node} {cause:phrase}。"
+new-member-unusable.next:
+  en: "Bring node {node} back, repeat the command with another node, or give up: contrail cluster remove-member {node} --group {group}"
+  zh: "请恢复节点 {node}、改用其他节点重新执行命令，或放弃：contrail cluster remove-member {node} --group {group}"
+replacement-has-replicas:
+  en: "Node {replacement}, the earlier replacement of node {node}, is down and has replicas that this change would leave there."
+  zh: "节点 {node} 先前的替换节点 {replacement} 已宕机，而此变更不会迁走它上面的副本。"
+replacement-has-replicas.next:
+  en: "Run contrail cluster drain {replacement} --replace-by {by}, which also moves the rest of those of node {node}."
+  zh: "请运行 contrail cluster drain {replacement} --replace-by {by}，它也会迁走节点 {node} 的其余副本。"
+founder-down:
+  en: "{group} cannot start, because its initial member, node {node}, is down."
+  zh: "{group} 的初始成员节点 {node} 已宕机，因此无法启动。"
+founder-down.next:
+  en: "Start node {node}. If it is lost, replace it, run contrail cluster retire-group {group} --force and remove-group {group} --force, and add a group with another name."
+  zh: "请启动节点 {node}。如果它已无法恢复，请先替换它，再运行 contrail cluster retire-group {group} --force 和 remove-group {group} --force，然后换一个名称添加 Broker 组。"
+replica-down:
+  en: "The addition of {group} is not complete, because node {node} is down."
+  zh: "节点 {node} 已宕机，{group} 的添加尚未完成。"
+replica-down.next:
+  en: "Start node {node}, or replace it: contrail cluster drain {node} --replace-by NODE"
+  zh: "请启动节点 {node}，或替换它：contrail cluster drain {node} --replace-by NODE"
+majority-down:
+  en: "A change waits for {group}, of whose {replicas} replicas only {running} can be reached."
+  zh: "有变更在等待 {group}：它的 {replicas} 个副本中只有 {running} 个可达。"
+majority-down.next:
+  en: "Start its other nodes. Without a majority, no replica can be replaced."
+  zh: "请启动它的其他节点。没有多数派就无法替换任何副本。"
+majority-at-risk:
+  en: "The change of the replicas of {group} is stuck, because it would leave no majority while node {node} is down."
+  zh: "{group} 的副本变更已停滞，因为节点 {node} 宕机期间，该变更会使其失去多数派。"
+majority-at-risk.next:
+  en: "Start node {node}, or replace it first: contrail cluster drain {node} --replace-by NODE"
+  zh: "请启动节点 {node}，或先替换它：contrail cluster drain {node} --replace-by NODE"
+no-successor:
+  en: "Node {node} still leads {group}, because its other replicas are drained, down or unable to lead."
+  zh: "节点 {node} 仍是 {group} 的主节点，因为其他副本已排空、已宕机或无法担任主节点。"
+no-successor.next:
+  en: "Start or undrain another of its nodes, or add a replica with contrail cluster add-member."
+  zh: "请启动它的其他节点或取消其排空，或用 contrail cluster add-member 添加副本。"
+leader-cannot-work:
+  en: "Node {node} runs, but cannot work, so it must not lead."
+  zh: "节点 {node} 在运行但无法工作，不能担任主节点。"
+leader-cannot-work.next:
+  en: "See contrail cluster status."
+  zh: "参见 contrail cluster status。"
+catching-up:
+  en: "The replica of {group} on node {node} is catching up, at entry {entry} of {entries}."
+  zh: "{group} 在节点 {node} 上的副本正在追赶，进度 {entry}/{entries}。"
+electing:
+  en: "{group} is electing a leader."
+  zh: "{group} 正在选举主节点。"
+leader-moving:
+  en: "Node {node} leads {group} until another replica is ready."
+  zh: "在其他副本就绪之前，{group} 的主节点仍是节点 {node}。"
+replicas-changing:
+  en: "{group} is switching to its new replicas."
+  zh: "{group} 正在切换到新的副本。"
+replicas-behind:
+  en: "Not enough replicas of {group} have responded yet."
+  zh: "{group} 已响应的副本还不够多。"
+not-open:
+  en: "This node has not opened {group} yet."
+  zh: "本节点尚未打开 {group}。"

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/cluster/meta"
@@ -26,6 +27,9 @@ func Replays(b *view.Broker, objects *meta.Registry, rows *replicas.Set) *replay
 // ReplayDeliverer returns the function that stores the copies of a replay, through this node.
 func ReplayDeliverer(set *groups.Set) replay.DeliverFunc {
 	return func(brokerGroup string, b *inspect.ReplayBatch) ([]string, error) {
+		if set.Topology().Retired[brokerGroup].Removed {
+			return slices.Repeat([]string{inspect.ReplayMissing}, len(b.Copies)), nil
+		}
 		return deliverReplay(set.OwnClient(), brokerGroup, b)
 	}
 }

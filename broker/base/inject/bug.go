@@ -75,6 +75,14 @@ const (
 	TrustPosition                        // a decision applies to whichever transaction has its position
 )
 
+// Bugs in the planner of changes to a cluster.
+const (
+	RemoveUnfrozen    Bug = iota + 88 // a broker group is removed without a last check while its writes are stopped
+	RemoveAfterThaw                   // a delayed removal is committed although the group accepts writes again
+	KeepLostLearner                   // a replacement that was given up stays a learner
+	RemoveBeforeAdded                 // a replica is removed while its replacement is still catching up
+)
+
 // Bugs in the shard that affect one kind of command. Check for them with [Switch.IsFor].
 const (
 	AckBeforeApply   Bug = iota + 96 // proposals are acknowledged before they are applied

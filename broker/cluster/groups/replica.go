@@ -2,14 +2,12 @@ package groups
 
 import (
 	"cmp"
-	"maps"
 	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/stops"
-	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/grpcapi"
 	"github.com/contrailmq/contrail/broker/protocol/registrar"
@@ -48,17 +46,10 @@ type Replica struct {
 	Pool        admin.Pool // connections to the group's ports on other nodes
 	Terms       Terms
 	LedTerm     uint64 // last recorded term in which this replica led; owned by the shard's loop
-	Freeze      RemovalFreeze
 
 	catalogCopy atomic.Pointer[catalogCopy] // nil if this node holds a replica; see remote.go
 	reads       remoteReads
 	counts      remoteCounts
-}
-
-// RemovalFreeze is a leader's state of the freeze that precedes the removal of its broker group.
-type RemovalFreeze struct {
-	sync.Mutex           // held while the freeze begins or ends
-	Since      time.Time // when a removal last relied on it, or when this leader found it
 }
 
 // An Observer learns of the events that replicas record.
@@ -117,13 +108,6 @@ func (b *Replica) RecordAt(e journal.Event, micros int64) {
 		defer b.Observer.Observe(&e)
 	}
 	b.Journal.AddEvent(&e)
-}
-
-// RecordProgress records the progress of a change to the cluster.
-func (b *Replica) RecordProgress(p inspect.ChangeProgress) {
-	e := journal.NewEvent(p.Code, "broker", b.Name, "state", p.State, "percent", p.Percent)
-	maps.Copy(e.Detail, p.Values)
-	b.Record(e)
 }
 
 // Register updates this replica's broker ID at the name servers; the leader has ID 0. Concurrent

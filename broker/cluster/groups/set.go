@@ -106,10 +106,7 @@ func (s *Set) Stop(ctx context.Context) (err error) {
 
 // Topology returns the newest cluster topology that this node knows.
 func (s *Set) Topology() topology.Topology {
-	if p := s.Topo.Newest.Load(); p != nil {
-		return *p
-	}
-	return topology.Topology{}
+	return s.Topo.Current()
 }
 
 // Names returns the names of the broker groups, in the order of All.

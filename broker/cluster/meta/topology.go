@@ -17,10 +17,8 @@ import (
 const (
 	topologyFile     = "plan" // in the data directory
 	maxTopologyBytes = 1 << 20
-	// TopologyTopic is the topic in the meta group whose attributes store the topology.
-	TopologyTopic = "rmq_sys_CONTRAIL_PLAN"
-	ChangeTimeout = 8 * time.Second // timeout for committing a change
-	RetryInterval = 200 * time.Millisecond
+	ChangeTimeout    = 8 * time.Second // timeout for committing a change
+	RetryInterval    = 200 * time.Millisecond
 )
 
 // TopologyStore holds the newest cluster topology that this node has seen, and saves it for the next start.
@@ -28,8 +26,6 @@ type TopologyStore struct {
 	Newest   atomic.Pointer[topology.Topology]
 	Changing sync.Mutex                      // serializes changes on the meta group's leader
 	Proposed lastProposal[topology.Topology] // guarded by Changing
-	Started  atomic.Pointer[time.Time]       // when this node had opened the broker groups of the saved topology
-	Routed   atomic.Bool                     // whether its routes have been complete since then
 	Fetched  atomic.Bool                     // whether another node has sent its topology since this one started
 	file     string
 	unsaved  bool     // whether Newest is newer than the file
@@ -67,10 +63,13 @@ func (t *lastProposal[T]) Propose(term, version uint64, value T, put func() *ser
 }
 
 // Load reads the topology that this node last saved in dir, if any.
-func (a *TopologyStore) Load(dir string) error {
+func (a *TopologyStore) Load(dir string) error { return a.LoadFrom(vfs.OS{}, dir) }
+
+// LoadFrom is like Load, on another file system.
+func (a *TopologyStore) LoadFrom(disk vfs.FS, dir string) error {
 	a.file = filepath.Join(dir, topologyFile)
 	var p topology.Topology
-	if err := statefile.Read(vfs.OS{}, a.file, maxTopologyBytes, &p); errors.Is(err, fs.ErrNotExist) {
+	if err := statefile.Read(disk, a.file, maxTopologyBytes, &p); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
@@ -79,8 +78,16 @@ func (a *TopologyStore) Load(dir string) error {
 	return nil
 }
 
+// Current returns the newest topology, which is empty at first.
+func (a *TopologyStore) Current() topology.Topology {
+	if p := a.Newest.Load(); p != nil {
+		return *p
+	}
+	return topology.Topology{}
+}
+
 // Update saves and publishes p if it is newer than the current topology. If the save fails, p is published anyway, because
-// a node with a bad disk must still obey a drain, and the next call saves it. It must be called from a single goroutine.
+// a node with a bad disk must still obey a drain, and the next call saves it. Calls must not overlap.
 func (a *TopologyStore) Update(disk vfs.FS, p topology.Topology) error {
 	if old := a.Newest.Load(); old != nil && old.Version >= p.Version {
 		if !a.unsaved {

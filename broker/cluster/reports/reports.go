@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/cluster/groups"
@@ -34,6 +35,8 @@ type Exchange struct {
 	Status  func() *inspect.NodeStatus // returns nil while this node is starting
 	Trail   Trail
 
+	lastOwn atomic.Pointer[ownStatus] // of the latest report
+
 	mu       sync.Mutex
 	own      inspect.Flow
 	previous map[string]flowSnapshot
@@ -45,6 +48,11 @@ type Exchange struct {
 type Trail interface {
 	Own() *inspect.TrailReport
 	Add(node uint64, report *inspect.TrailReport, now time.Time)
+}
+
+type ownStatus struct {
+	status *inspect.NodeStatus
+	at     time.Time
 }
 
 type reportedVersion struct {
@@ -64,6 +72,7 @@ type flowSnapshot struct {
 // Own returns this node's report.
 func (f *Exchange) Own() inspect.NodeFlow {
 	status := f.Status()
+	f.lastOwn.Store(&ownStatus{status, time.Now()})
 	return inspect.NodeFlow{Flow: f.ownFlow(), Version: f.Version, Format: f.Format, Led: f.Groups.Led(),
 		Trail: f.Trail.Own(), Status: status, Starting: status == nil}
 }
@@ -178,10 +187,33 @@ func (f *Exchange) Poll() (stop func()) {
 }
 
 // Nodes returns what this node knows about each node.
-func (f *Exchange) Nodes(now time.Time) (all []inspect.NodeHealth) {
+func (f *Exchange) Nodes(now time.Time) []inspect.NodeHealth { return f.nodes(now, f.Status()) }
+
+// RecentNodes is like Nodes, but may take this node's status from its latest report, which costs nothing.
+func (f *Exchange) RecentNodes(now time.Time) []inspect.NodeHealth {
+	last := f.lastOwn.Load()
+	if last == nil || now.Sub(last.at) > 2*inspect.ReportInterval {
+		last = &ownStatus{f.Status(), now}
+		f.lastOwn.Store(last)
+	}
+	return f.nodes(now, last.status)
+}
+
+// BackupObstacles is the inspect.FeatureFunc of the backups, of which any node may know the latest.
+func (f *Exchange) BackupObstacles(r *inspect.Removal) []inspect.Obstacle {
+	var newest inspect.Backups
+	for _, n := range f.Nodes(r.Now) {
+		if n.Status != nil {
+			newest = newest.Newest(n.Status.Backups)
+		}
+	}
+	return newest.ObstaclesTo(r)
+}
+
+func (f *Exchange) nodes(now time.Time, status *inspect.NodeStatus) (all []inspect.NodeHealth) {
 	r := &f.Groups.Layout
 	own := inspect.NodeHealth{ID: 1, Name: f.Groups.Name, Reachable: true, Version: f.Version,
-		ReportedAt: now.UnixMilli(), Status: f.Status()}
+		ReportedAt: now.UnixMilli(), Status: status}
 	if f.Groups.Net == nil {
 		return []inspect.NodeHealth{own}
 	}

@@ -20,3 +20,14 @@ func (b Backups) Newest(o Backups) Backups {
 
 // LastFailed reports whether the latest backup failed after an earlier one had succeeded.
 func (b Backups) LastFailed() bool { return b.Succeeded > 0 && b.Failed > b.Succeeded }
+
+// ObstaclesTo implements Feature. A removed broker group cannot be backed up, so a restore to the time before its removal would
+// lack the messages that the last backup does not have. A cluster that makes no backups has promised nothing.
+func (b Backups) ObstaclesTo(r *Removal) []Obstacle {
+	for _, stored := range r.Stored {
+		if b.Succeeded > 0 && stored >= b.Succeeded {
+			return []Obstacle{NewObstacle(Discards, "not-backed-up", "since", b.Succeeded*1000)}
+		}
+	}
+	return nil
+}

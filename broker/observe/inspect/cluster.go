@@ -1,5 +1,7 @@
 package inspect
 
+import "slices"
+
 // Cluster is one node's view of the cluster topology and of changes to it.
 type Cluster struct {
 	Node   uint64        `json:"node"`         // ID of the responding node; 0 if it runs standalone
@@ -38,7 +40,12 @@ type ChangeProgress struct {
 	Since   int64             `json:"since"`            // start time, Unix ms; 0 if unknown
 	Code    string            `json:"code,omitempty"`   // event code from which text was rendered
 	Values  map[string]string `json:"values,omitempty"` // values from which text was rendered
+	// What a running change is waiting for. It is stuck if an obstacle has the effect blocks.
+	Obstacles []Obstacle `json:"obstacles,omitempty"`
 }
+
+// MembersChange is the Kind of a ChangeProgress that adds or removes a replica of one broker group.
+const MembersChange = "members"
 
 // States of a ChangeProgress.
 const (
@@ -56,16 +63,25 @@ type ClusterChange struct {
 	Nodes []uint64 `json:"nodes,omitempty"` // for add-group, the group's initial members; if empty, those of the cluster
 	// Addrs holds, for add-group, the client address of each replica. If it is empty, the nodes choose.
 	Addrs map[uint64]string `json:"addrs,omitempty"`
-	// Force skips the checks of retire-group and remove-group for messages, and DryRun runs only the checks.
+	// Force overrides the obstacles to retire-group and remove-group, except those that block. DryRun runs only the checks.
 	Force  bool `json:"force,omitempty"`
 	DryRun bool `json:"dryRun,omitempty"`
 	// Corrects is set in an offer if the broker group already has another address on the node.
 	Corrects bool `json:"corrects,omitempty"`
 	// Relayed is set by a node that forwards the change to the leader of the meta group.
 	Relayed bool `json:"relayed,omitempty"`
+	// IfVersion is the version of the topology from before the last check of a relayed removal, and Discards is what that check found.
+	IfVersion uint64     `json:"ifVersion,omitempty"`
+	Discards  []Obstacle `json:"discards,omitempty"`
+	Removal   *Removal   `json:"removal,omitempty"` // for examine
 }
 
-// Kinds of ClusterChange. The last three are used only between nodes.
+// BetweenNodes reports whether only nodes send this kind of change.
+func (c *ClusterChange) BetweenNodes() bool {
+	return slices.Contains([]string{Address, PlanOf, Offer, Examine, AbandonRemoval}, c.Kind)
+}
+
+// Kinds of ClusterChange.
 const (
 	AddGroup      = "add-group"
 	RetireGroup   = "retire-group"
@@ -77,4 +93,8 @@ const (
 	Address       = "address" // records a node's address in an added broker group
 	PlanOf        = "plan"    // requests a node's copy of the topology
 	Offer         = "offer"   // requests an address at which a node can serve a new broker group
+	// Examine asks a broker group's leader for the obstacles to its removal. Unless it is a dry run, it stops the writes first.
+	Examine = "examine"
+	// AbandonRemoval rules out the commit of any removal that was checked earlier.
+	AbandonRemoval = "abandon-removal"
 )

@@ -93,6 +93,9 @@ type NodeStatus struct {
 	SettlesIn int64 `json:"settlesInMillis,omitempty"`
 }
 
+// DiskIsFull reports whether the node has so little free space that it rejects sends, or will in a moment.
+func (s *NodeStatus) DiskIsFull() bool { return s.DiskFree < min(128<<20, s.DiskTotal/20) }
+
 // NodeKeys describes a node's cluster keys, without revealing them.
 type NodeKeys struct {
 	Primary string `json:"primary"` // fingerprint of the key that signs and encrypts; empty if there is no key

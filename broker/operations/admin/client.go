@@ -38,6 +38,7 @@ type BrokerError struct {
 	Code   int
 	Text   string
 	Reason string // reason code defined by package service
+	Body   []byte // few error responses have one
 }
 
 func (r *BrokerError) Error() string { return r.Text }
@@ -69,7 +70,7 @@ func DoWith(c rpc.Client, code int32, body []byte, fields ...rpc.Field) ([]byte,
 func bodyOf(f *wire.Frame) ([]byte, error) {
 	if f.Code != 0 {
 		return nil, &BrokerError{Code: int(f.Code), Text: strings.TrimSpace(string(f.Remark)),
-			Reason: f.String(service.ReasonField)}
+			Reason: f.String(service.ReasonField), Body: slices.Clone(f.Body)}
 	}
 	return slices.Clone(f.Body), nil
 }
@@ -100,11 +101,23 @@ func (a *Client) Reachable() (inspect.Cluster, error) {
 
 // Change changes the cluster's topology.
 func (a *Client) Change(c inspect.ClusterChange) error {
-	b, err := json.Marshal(c)
-	if err == nil {
-		_, err = Do(a.Addr, wire.BrokerClusterChange, b, a.Actor())
-	}
+	_, err := a.ChangeWithResult(c)
 	return err
+}
+
+// ChangeWithResult is like Change, but also returns the obstacles or what was discarded. The result is nil if the node has sent none.
+func (a *Client) ChangeWithResult(c inspect.ClusterChange) (result *inspect.ChangeResult, err error) {
+	body, err := json.Marshal(c)
+	if err == nil {
+		body, err = Do(a.Addr, wire.BrokerClusterChange, body, a.Actor())
+	}
+	if rejected, ok := errors.AsType[*BrokerError](err); ok {
+		body = rejected.Body
+	}
+	if json.Unmarshal(body, &result) != nil {
+		return nil, err
+	}
+	return result, err
 }
 
 // RequestGroup sends a request to a broker group. It tries the leader first, then the other replicas

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/fork"
@@ -50,7 +51,7 @@ func (r *Remnant) noteCommand(k entry.Kind, body []byte) (err error) {
 		switch {
 		case s.Name == "access":
 			r.noteChange("users or their permissions were changed")
-		case s.Name == fork.KnownSetting, s.Name == fork.LeftoversSetting, strings.HasPrefix(s.Name, businessid.HistoryPrefix):
+		case s.Name == shard.MemberRequestSetting, s.Name == fork.KnownSetting, s.Name == fork.LeftoversSetting, strings.HasPrefix(s.Name, businessid.HistoryPrefix):
 			// These are the broker's own records.
 		default:
 			r.noteChange("the cluster's setting %q was changed", s.Name)

@@ -13,7 +13,8 @@ import (
 
 // clusterChange handles a Contrail extension that changes the cluster topology. The body is an
 // inspect.ClusterChange. The response is written once the change is committed, and the nodes then
-// carry it out. Repeating a change has no effect.
+// carry it out. Repeating a change has no effect. The response has an inspect.ChangeResult, also
+// if obstacles have prevented the change.
 //
 // The request fails with SERVICE_NOT_AVAILABLE if the meta group has no leader, and with
 // SYSTEM_BUSY if maxAsyncCalls requests are already in progress.
@@ -26,7 +27,7 @@ func clusterChange(c *conn, call *rpc.Call, f *wire.Frame) {
 	c.runAsync(call, func(resp *rpc.Call) {
 		body, err := c.s.opts.Node.ClusterChange(change)
 		if err != nil {
-			fail(resp, err)
+			resp.Respond(err.Code, err.Text, body)
 			return
 		}
 		if changesTopology(change) {
@@ -41,7 +42,7 @@ func clusterChange(c *conn, call *rpc.Call, f *wire.Frame) {
 func changesTopology(body []byte) bool {
 	var c inspect.ClusterChange
 	_ = json.Unmarshal(body, &c) // the node has accepted it
-	return !c.DryRun && c.Kind != inspect.PlanOf && c.Kind != inspect.Offer
+	return !c.DryRun && (!c.BetweenNodes() || c.Kind == inspect.Address)
 }
 
 const maxAuditBody = 500 // bytes

@@ -1,7 +1,9 @@
 package remoting
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
 )
 
@@ -64,12 +67,36 @@ func TestRemoveReplicaUnderLoad(t *testing.T) {
 		t.Errorf("the leader was removed: code %d %s", a.Code, a.Remark)
 	}
 	c.ok(wire.BrokerGroupMembers, "", "remove", strconv.FormatUint(gone.id, 10))
+	if r := l.svc.Shard().RequestedMembers(); r.Add != 0 || r.Remove != gone.id {
+		t.Fatalf("stored request: %+v", r)
+	}
+	go func() { // what the node's executor does about it
+		change := shard.MemberChange{From: l.svc.Shard().Status().Members, Remove: gone.id}
+		if err := l.svc.Shard().ChangeMembership(context.Background(), change); err != nil {
+			t.Error(err)
+		}
+	}()
 	g.await("the replica to be removed", func() bool {
 		c.ok(wire.SendMessageV2, "meanwhile", sendFields("orders")...)
 		return !slices.Contains(voters(l.info(t)), gone.id)
 	})
 	gone.crash()
 	c.ok(wire.SendMessageV2, "after", sendFields("orders")...)
+}
+
+// A change that was planned for other replicas must not take effect, however late it is proposed.
+func TestOutdatedMemberChangeIsRejected(t *testing.T) {
+	t.Parallel()
+	g := startTrio(t)
+	l, followers := g.follow().svc.Shard(), g.followers()
+	before := l.Status().Members
+	if err := l.ChangeMembership(t.Context(), shard.MemberChange{From: before, Remove: followers[0].id}); err != nil {
+		t.Fatal(err)
+	}
+	err := l.ChangeMembership(t.Context(), shard.MemberChange{From: before, Remove: followers[1].id})
+	if left := l.Status().Members.Voters; !errors.Is(err, shard.ErrMembers) || len(left) != 2 {
+		t.Errorf("%v; voters %v", err, left)
+	}
 }
 
 // A new leader has no progress data for its followers yet. That must not be mistaken for lag.

@@ -2,7 +2,6 @@ package remoting
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/access"
@@ -156,7 +155,7 @@ func clusterChangeNeeds(n *needs, f *wire.Frame) {
 	var c inspect.ClusterChange
 	n.ofCluster(access.Update)
 	if n.body(f, &c) {
-		n.node = c.Relayed || slices.Contains([]string{inspect.Address, inspect.PlanOf, inspect.Offer}, c.Kind)
+		n.node = c.Relayed || c.BetweenNodes()
 	}
 }
 

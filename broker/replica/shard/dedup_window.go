@@ -107,6 +107,21 @@ func (s *Shard) ShrunkWindow(t *catalog.Topic) time.Duration {
 	return 0
 }
 
+// DeduplicatesUntil returns when the newest identity that this replica knows leaves a topic's window. That is in the past if it
+// knows none.
+func (s *Shard) DeduplicatesUntil(t *catalog.Topic) time.Time {
+	pos, stored, ok := s.identities.Newest(t.Name)
+	if !ok || pos < s.log.FirstPos() {
+		return time.Time{}
+	}
+	if !s.Offloaded(pos) {
+		if v, err := s.lites.messageAt(pos); err == nil { // the table has only an upper bound
+			stored = v.StoreTime()
+		}
+	}
+	return time.UnixMilli(stored).Add(t.DedupWindow())
+}
+
 // An Original is a stored message that a later send may repeat.
 type Original struct {
 	dedup.Digests

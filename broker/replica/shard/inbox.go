@@ -123,6 +123,7 @@ type command struct {
 	body   []byte
 	done   chan error
 	freeze FreezeChange // if the command is one
+	from   *Members     // for a membership change, the members that it expects; nil for any
 	// bodyAt, if set, replaces body once the position of the entry is known; see UpdateSetting.
 	bodyAt func(position int64) []byte
 }

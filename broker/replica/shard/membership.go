@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -154,11 +153,15 @@ func (s *membership) publishStatus() {
 	s.log.SetUncached(!leads) // clients read only from the leader
 	st := Status{
 		ID: s.opts.ID, Lead: lead, Term: term, Leads: leads, Commit: s.node.Commit(), Applied: s.applied.Load(),
-		Members: Members{s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing()}, Peers: s.peers,
+		Members: s.members(), Peers: s.peers,
 		NoLeaderSince: s.noLeaderSince(lead), Repairing: s.catchUp != nil, Unfit: s.reporting.unfit, Micros: s.logNow(),
 		Admits: s.disk.group, Outdated: s.catchUp.outdated(),
 	}
 	s.publish(st, changed)
+}
+
+func (s *membership) members() Members {
+	return Members{s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing()}
 }
 
 func (s *membership) publish(st Status, changed bool) {
@@ -264,19 +267,6 @@ func (s *Shard) Unreachable(id uint64) {
 // Transfer asks this replica, if it is the leader, to transfer leadership to another replica.
 func (s *Shard) Transfer(to uint64) {
 	s.Receive(&pb.Message{Type: pb.MsgTransferLeader.Enum(), From: &to, To: &s.opts.ID})
-}
-
-// ErrMembers is returned when raft rejects a membership change.
-var ErrMembers = errors.New("membership change is not possible now")
-
-// ChangeMembership proposes a membership change and waits until this replica has applied it. It must be
-// called on the leader.
-func (s *Shard) ChangeMembership(ctx context.Context, cc *pb.ConfChangeV2) error {
-	body, err := proto.Marshal(cc)
-	if err != nil {
-		return err
-	}
-	return s.do(ctx, command{kind: kindMembers, body: body, done: make(chan error, 1)})
 }
 
 // handleMessages processes the queued raft and peer messages.
@@ -407,6 +397,9 @@ func (s *membership) proposeMembers() (wait bool) {
 	s.changes = s.changes[1:]
 	cc := &pb.ConfChangeV2{}
 	err := proto.Unmarshal(c.body, cc)
+	if c.from != nil && !c.from.Equal(s.members()) {
+		err = errMembersChanged
+	}
 	if err == nil {
 		requireExplicitLeave(cc)
 		err = s.node.ProposeConf(cc)

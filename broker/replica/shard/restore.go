@@ -246,7 +246,8 @@ func (m *restorer) startNewGroup(end End) error {
 		c.Floor = nil // the backup may lack messages that were deleted after the restored entry, which is not damage
 	}
 	m.replaceAttributes(c)
-	c.Settings = withFork(slices.DeleteFunc(c.Settings, func(k catalog.Setting) bool { return k.Name == frozenSetting }), end)
+	ofOldGroup := func(k catalog.Setting) bool { return k.Name == frozenSetting || k.Name == MemberRequestSetting }
+	c.Settings = withFork(slices.DeleteFunc(c.Settings, ofOldGroup), end)
 	b, err = c.encode()
 	if err != nil {
 		return err

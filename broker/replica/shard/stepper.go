@@ -113,6 +113,14 @@ func (s Stepper) queue(c command) (done <-chan error) {
 // ChangeMembers queues a membership change and returns a channel for its result.
 func (s Stepper) ChangeMembers(body []byte) (done <-chan error) { return s.Command(kindMembers, body) }
 
+// ChangeMembership is Shard.ChangeMembership without waiting.
+func (s Stepper) ChangeMembership(c MemberChange) (done <-chan error) { return s.queue(c.command()) }
+
+// RequestMembers is Shard.RequestMembers without waiting.
+func (s Stepper) RequestMembers(r MemberRequest) (done <-chan error) {
+	return s.queue(s.requestCommand(r))
+}
+
 // ChangeFreeze is Shard.ChangeFreeze without waiting. It leaves the pending offset commits unstored, as if storing them had failed.
 func (s Stepper) ChangeFreeze(c FreezeChange) (done <-chan error) {
 	return s.queue(s.freezeCommand(c))

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 )
@@ -14,6 +15,12 @@ type Retirement struct {
 	// means nothing if RemovedAt is 0.
 	RemovedAt int64 `json:"removedAt,omitempty"`
 	Forced    bool  `json:"forced,omitempty"` // whether the removal was allowed to discard messages
+}
+
+// Discard lists what the forced removal of a broker group has given up.
+type Discard struct {
+	Group string          `json:"group"`
+	List  json.RawMessage `json:"list"` // of inspect.Obstacle
 }
 
 // CheckRetirable returns an error unless the cluster has or had the group, and can do without it.
@@ -64,6 +71,15 @@ func (p Topology) RemoveGroup(group string, now int64, forced bool) (Topology, e
 	n.Groups = slices.DeleteFunc(n.Groups, func(g Group) bool { return g.Name == group })
 	delete(n.Leaders, group)
 	return n, nil
+}
+
+// AbandonRemoval returns the same topology with the next version, which a removal that was checked earlier does not expect. It fails
+// if such a removal has been committed.
+func (p Topology) AbandonRemoval(group string) (Topology, error) {
+	if p.Retired[group].Removed {
+		return p, fmt.Errorf("broker group %s has already been removed", group)
+	}
+	return p.next(), nil
 }
 
 func (p Topology) withRetirement(group string, r Retirement) Topology {

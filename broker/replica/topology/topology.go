@@ -24,6 +24,8 @@ type Topology struct {
 	Leaders map[string]uint64     `json:"leaders,omitempty"` // Preferred leader's node ID, by broker group.
 	Drained map[uint64]Drain      `json:"drained,omitempty"`
 	Retired map[string]Retirement `json:"retired,omitempty"` // By broker group, whether added or configured.
+	// LastDiscard is committed with a removal, so that the list survives the node that requested it.
+	LastDiscard *Discard `json:"lastDiscard,omitempty"`
 }
 
 // Group is a broker group that was added to the running cluster.
@@ -236,6 +238,18 @@ func (p Topology) Drain(c Cluster, node, by uint64, now int64) (Topology, error)
 	}
 	n.Drained[node] = Drain{Since: now, By: by}
 	return n, nil
+}
+
+// Replacement returns the node that takes over a node's replicas, or 0 if they stay. If the replacement is being replaced too, that
+// is the last node of the chain. Drain rules out a cycle.
+func (p Topology) Replacement(node uint64) (by uint64) {
+	for range p.Drained {
+		if node = p.Drained[node].By; node == 0 {
+			break
+		}
+		by = node
+	}
+	return by
 }
 
 // Undrain returns the topology in which node may lead again.

@@ -300,3 +300,37 @@ func (s *Service) Parent(name string) (catalog.Topic, *core.Error) {
 	}
 	return e.Topic, nil
 }
+
+// Unconsumed counts the stored messages in the lite topics of parent that each group has yet to consume, and those of lite topics that
+// no group reads. Unlike Lags, it includes a wildcard group whose consumers are offline.
+func (s *Service) Unconsumed(parent string) (byGroup map[string]int64, unread int64) {
+	byGroup = map[string]int64{}
+	groups, kept := s.Groups(parent), s.store.Shard.FirstPos()
+	for l, offsets := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
+		if l.NewestPos < kept {
+			continue
+		}
+		after := func(consumed int64) int64 {
+			if consumed >= l.End {
+				return 0 // without looking up the first offset
+			}
+			return l.End - max(consumed, s.first(parent, l))
+		}
+		hasReader := false
+		for _, name := range groups {
+			config, _ := s.store.Catalog.Group(name)
+			if at := slices.IndexFunc(offsets, func(p lite.ConsumerOffset) bool { return p.Group == name }); at >= 0 {
+				byGroup[name] += after(offsets[at].Offset)
+			} else if GroupOf(&config).Wildcard || s.HasSubscriber(name, parent, l.Name) {
+				byGroup[name] += after(0)
+			} else {
+				continue
+			}
+			hasReader = true
+		}
+		if !hasReader {
+			unread += after(0)
+		}
+	}
+	return byGroup, unread
+}

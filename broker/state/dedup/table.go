@@ -185,6 +185,18 @@ func (t *Table) Evicted(topic string) int64 {
 	return 0
 }
 
+// Newest returns the position of a topic's newest identity, and a time in Unix milliseconds by which it had been stored.
+func (t *Table) Newest(topic string) (pos, millis int64, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	w := t.windows[topic]
+	if w == nil || w.n == 0 {
+		return 0, 0, false
+	}
+	newest := w.at(w.n - 1)
+	return newest.pos, (int64(newest.second) + 1) * 1000, true
+}
+
 // Bytes returns the table's memory.
 func (t *Table) Bytes() int64 {
 	t.mu.Lock()

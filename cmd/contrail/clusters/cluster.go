@@ -38,6 +38,7 @@ type startedChange struct {
 	BrokerGroup string   `json:"brokerGroup,omitempty"`
 	IDs         []uint64 `json:"ids,omitempty"` // of the nodes or replicas that the user named
 	DryRun      bool     `json:"dryRun,omitempty"`
+	inspect.ChangeResult
 }
 
 // ClusterCommand returns the "contrail cluster" command.
@@ -126,8 +127,7 @@ func (a *clusterClient) drainCommand() *cobra.Command {
 	var by uint64
 	c := a.command("drain NODE", "3 --replace-by 4", "Move all leadership off a node for maintenance or removal, until it is undrained",
 		func(ids []uint64) error {
-			return a.report("draining the node",
-				a.Change(inspect.ClusterChange{Kind: inspect.DrainOf, Node: ids[0], By: by}))
+			return a.request("draining the node", inspect.ClusterChange{Kind: inspect.DrainOf, Node: ids[0], By: by})
 		})
 	c.Long = c.Short + ".\n\nA drained node may remain a leader while too few other nodes are running."
 	c.Flags().Uint64Var(&by, "replace-by", 0, "also move the node's replicas to the node with this ID")

@@ -1,6 +1,9 @@
 package clusters
 
 import (
+	"errors"
+	"fmt"
+	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,8 +52,8 @@ func (a *clusterClient) retireGroupCommand() *cobra.Command {
 				return a.report("broker group "+name+" gets new messages again",
 					a.Change(inspect.ClusterChange{Kind: inspect.UnretireGroup, Group: name}))
 			}
-			return a.report("retired broker group "+name+"; once it is consumed, run contrail cluster remove-group "+name,
-				a.Change(inspect.ClusterChange{Kind: inspect.RetireGroup, Group: name, Force: force}))
+			return a.request("retired broker group "+name+"; once it is consumed, run contrail cluster remove-group "+name,
+				inspect.ClusterChange{Kind: inspect.RetireGroup, Group: name, Force: force})
 		})
 	c.Flags().BoolVar(&undo, "undo", false, "route new messages to the group again")
 	c.Flags().BoolVar(&force, "force", false, "retire the group even if a topic is in no other group, or a group does not respond")
@@ -65,11 +68,46 @@ func (a *clusterClient) removeGroupCommand() *cobra.Command {
 			if a.change.DryRun = !yes; a.change.DryRun {
 				done = "nothing was changed: add --yes to remove broker group " + name + ", after which its messages cannot be read"
 			}
-			return a.report(done, a.Change(inspect.ClusterChange{Kind: inspect.RemoveGroup, Group: name, Force: force, DryRun: !yes}))
+			return a.request(done, inspect.ClusterChange{Kind: inspect.RemoveGroup, Group: name, Force: force, DryRun: !yes})
 		})
 	c.Flags().BoolVar(&yes, "yes", false, "remove the group instead of only checking it")
-	c.Flags().BoolVar(&force, "force", false, "remove the group even if that loses messages that were not consumed")
+	c.Flags().BoolVar(&force, "force", false, "list what the removal discards, such as unconsumed messages, and with --yes discard it")
 	return c
+}
+
+// request is like report for a change that can meet obstacles. It lists what a forced removal discards.
+func (a *clusterClient) request(done string, c inspect.ClusterChange) error {
+	result, err := a.ChangeWithResult(c)
+	forcesRemoval := c.Kind == inspect.RemoveGroup && c.Force
+	if result != nil {
+		a.change.ChangeResult = *result
+	} else if forcesRemoval {
+		a.change.Discards = []inspect.Obstacle{{Code: "not-listed", Effect: inspect.MayDiscard,
+			Text: "It is unknown what is discarded, because this node's version does not list it."}}
+	}
+	switch {
+	case a.output == "json" && len(a.change.Obstacles) > 0:
+		return errors.Join(err, a.writeJSON(a.change))
+	case a.output != "json" && err == nil && forcesRemoval:
+		writeDiscards(a.out, a.change.Discards, c.DryRun)
+	}
+	return a.report(done, err)
+}
+
+func writeDiscards(w io.Writer, discards []inspect.Obstacle, dryRun bool) {
+	switch {
+	case len(discards) == 0 && dryRun:
+		fmt.Fprintln(w, "Nothing would be discarded.")
+	case len(discards) == 0:
+		fmt.Fprintln(w, "Nothing was discarded.")
+	case dryRun:
+		fmt.Fprintln(w, "The removal would discard this:")
+	default:
+		fmt.Fprintln(w, "The removal has discarded this:")
+	}
+	for _, o := range discards {
+		fmt.Fprintln(w, " ", o.Text)
+	}
 }
 
 // groupCommand returns a subcommand whose argument is a broker group.

@@ -47,6 +47,8 @@ func localize(part any, l catalog.Locale) {
 		v.Text = changes.EventText(l, v)
 	case *inspect.ClusterProblem:
 		v.Text, v.Next = clusterText.Text(l, v.Code, v.Values), clusterText.Text(l, v.Code+".next", v.Values)
+	case *inspect.Obstacle:
+		v.Text, v.Next = clusterText.Text(l, v.Code, v.Values), clusterText.Text(l, v.Code+".next", v.Values)
 	case *inspect.MigrationNote:
 		v.Text = api.MigrationTexts.Text(l, v.Code, v.Values)
 	case *inspect.ChangeProgress:

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/cluster/member"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
@@ -211,7 +212,7 @@ func (n *node) startRemoting(b *groups.Replica) error {
 		Term: b.Svc.Shard().Term()}
 	_, retired := n.groups.Topology().Retired[b.Name]
 	b.Svc.Members.Retired.Store(retired)
-	reg := registrar.Start(m, n.nameServers(), routedTopics{b.Svc}, n.log)
+	reg := registrar.Start(m, n.nameServers(), member.RoutedTopics{Svc: b.Svc}, n.log)
 	b.Registrar.Store(reg)
 	changed := n.migration.Follow(b, reg)
 	b.Svc.Admin.OnTopicChange(func(names ...string) { changed.Store(true); reg.Changed(names...) })

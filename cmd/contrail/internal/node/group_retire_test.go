@@ -1,75 +1,72 @@
 package node
 
 import (
+	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
-	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/broker/state/txn"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/audit"
 )
 
-func TestUnconsumedIncludesQueuesWithoutLag(t *testing.T) {
-	topic := inspect.Topic{Name: "t", Queues: []inspect.Queue{{ID: 0, Max: 5}, {ID: 1, Min: 10, Max: 30}, {ID: 2, Max: 7}}}
-	group := inspect.Group{Queues: []inspect.GroupQueue{{Topic: "t", QueueID: 0, Committed: 5},
-		{Topic: "other", QueueID: 1, Committed: 30}, {Topic: "t", QueueID: 2, Committed: 4, Unsubscribed: true}}}
-	if got := unconsumed(&topic, &group); got != 23 {
-		t.Errorf("%d unconsumed messages, want 23", got)
+// asOperator sends a change without the identity that the nodes of this process share, which is exempt from the audit log.
+func asOperator(addr string, c inspect.ClusterChange) (result *inspect.ChangeResult, err error) {
+	body, _ := json.Marshal(c)
+	if body, err = admin.DoWith(rpc.Client{Addr: addr, Timeout: admin.DefaultTimeout}, wire.BrokerClusterChange, body); err == nil {
+		err = json.Unmarshal(body, &result)
 	}
+	return result, err
 }
 
-func TestLastCheckOfRemoval(t *testing.T) {
-	n, _ := startNode(t, func(c *config.Config) {
-		c.Trail.Engine, c.Remoting.Listen = "off", testenv.FreeAddr(t)
-		c.Transactions.Timeout, c.Transactions.Interval, c.Transactions.ChecksMax = config.Duration(time.Second), config.Duration(time.Second), 1
+// The list of a forced removal is the same before the confirmation, in the result, after a repeat and in the audit log.
+func TestForcedRemovalListsWhatItDiscards(t *testing.T) {
+	confs := clusterConfigs(t)
+	for i := range confs {
+		confs[i].Trail.Engine = "off"
+		confs[i].Replication.Nodes[i].Brokers["broker-b"] = testenv.FreeAddr(t)
+	}
+	for i := range confs {
+		runNode(t, confs[i])
+	}
+	client := admin.Client{Addr: brokerAddr(&confs[0])}
+	sender := dialClient(t, confs[0].Replication.Nodes[0].Brokers["broker-b"], wire.Credentials{})
+	testenv.Eventually(t, "a send to broker-b", func() bool {
+		return sender.try(wire.SendMessage, "body", "producerGroup", "shop", "topic", "orders", "queueId", "0",
+			"defaultTopic", service.DefaultTopic, "defaultTopicQueueNums", "1").Code == 0
 	})
-	b, client := n.groups.Meta(), dialClient(t, n.conf.Remoting.Listen, wire.Credentials{})
-	setQueues := func(count int32) {
-		if err := b.Svc.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", count)); err != nil {
-			t.Fatal(err)
+	testenv.Await(t, "the retirement", func() error {
+		return client.Change(inspect.ClusterChange{Kind: inspect.RetireGroup, Group: "broker-b", Force: true})
+	})
+	codes := func(all []inspect.Obstacle) (codes []string) {
+		for _, o := range all {
+			codes = append(codes, o.Code+o.Values["messages"])
+		}
+		return codes
+	}
+	want, removal := []string{"topic-only-here", "unread1"}, inspect.ClusterChange{Kind: inspect.RemoveGroup, Group: "broker-b"}
+	result, err := client.ChangeWithResult(removal)
+	if err == nil || result == nil || !slices.Equal(codes(result.Obstacles), append(want, "sends-may-arrive")) {
+		t.Fatalf("without force: %+v, %v", result, err)
+	}
+	removal.Force = true
+	for _, removal.DryRun = range []bool{true, false, false} {
+		if result, err = asOperator(brokerAddr(&confs[0]), removal); err != nil || !slices.Equal(codes(result.Discards), want) {
+			t.Fatalf("dry run %t: %+v, %v", removal.DryRun, result, err)
 		}
 	}
-	accepts := func() bool {
-		return client.try(wire.SendMessage, "body", "producerGroup", "shop", "topic", "orders", "queueId", "3").Code == 0
-	}
-	check := func() string {
-		all, err := freezeIfFinished(t.Context(), b, groups.Args{Readers: map[string][]string{"orders": {"billing"}}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return strings.Join(all, "; ")
-	}
-
-	setQueues(4)
-	got := check()
-	n.thawAbandoned(t.Context(), b.Freeze.Since.Add(freezeLimit/2))
-	if got != "" || accepts() {
-		t.Fatalf("an empty group is not frozen: %s", got)
-	}
-	n.thawAbandoned(t.Context(), b.Freeze.Since.Add(2*freezeLimit))
-	if !accepts() {
-		t.Fatal("an abandoned freeze did not end")
-	}
-
-	setQueues(1)
-	if got := check(); !strings.Contains(got, "billing") || b.Svc.Shard().Frozen() {
-		t.Fatalf("with a backlog in a removed queue: got %q, frozen: %v", got, b.Svc.Shard().Frozen())
-	}
-	setQueues(4)
-	client.do(wire.UpdateConsumerOffset, "", "consumerGroup", "billing", "topic", "orders", "queueId", "3", "commitOffset", "1")
-	setQueues(1)
-	client.send("shop", "orders", "half", message.FlagTxPrepared, "TRAN_MSG", "true")
-	testenv.Eventually(t, "the transaction is discarded", func() bool { return b.Svc.Transactions.List("", 0).GivenUp == 1 })
-	if got := check(); strings.Contains(got, "billing") || !strings.Contains(got, txn.DiscardTopic) {
-		t.Errorf("with a discarded transaction and no backlog: got %q", got)
-	}
+	testenv.Eventually(t, "the list in the audit log", func() bool {
+		var log audit.Result
+		page := awaitPage(t, nil, "http://"+confs[1].Console.Listen+"/api/v1/audit?kind=change&outcome=ok", `"records"`)
+		return json.Unmarshal([]byte(page), &log) == nil && slices.ContainsFunc(log.Records, func(r audit.Record) bool {
+			return len(r.Changes) == 2 && r.Changes[1].Name == "unread" && r.Changes[1].Before == result.Discards[1].Text
+		})
+	})
 }
 
 func TestRetirementNeedsEveryReplicasVersion(t *testing.T) {

@@ -36,8 +36,8 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 	s := &inspect.NodeStatus{StartedAt: in.StartedAt, DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
 		LogBytes: in.LogBytes, LogSince: in.LogSince, Stopped: in.Stopped, StoreFailure: in.StoreFailure,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly, DeletionWait: in.DeletionWait,
-		Certificates: n.certs.Status(), Backups: n.backups.Last(), Retention: n.retention.Status(), Keys: n.keys.Status(),
-		StoppingSince: n.life.stopping.Load(), SettlesIn: max(0, time.Until(n.life.settles).Milliseconds())}
+		Certificates: n.certs.Status(), Backups: n.backups.Last(), Retention: n.retention.Status(), Keys: n.keys.Status()}
+	n.member.DescribeLife(s)
 	n.groups.DescribeDisk(s)
 	usable := n.takesExternalClients()
 	for _, g := range in.Groups {
@@ -75,7 +75,7 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 // unready returns why this node should get no new clients, whatever the state of its replicas, or "".
 func (n *node) unready() string {
 	switch {
-	case n.life.isStopping():
+	case n.member.Stopping():
 		return "this node is stopping"
 	case n.definitions.Pending.Load():
 		return "the topics and groups of definitionsFile are being created"

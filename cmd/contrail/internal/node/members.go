@@ -69,7 +69,7 @@ func (n *node) startMembers(ctx context.Context) error {
 		}
 	}
 	n.groups.Connect()
-	n.startBalancer()
+	n.stops.AddFunc(n.member.Join(n.changeOptions()))
 	if err := errors.Join(n.openRegistry(), n.users.Load(ctx, n.groups.Replicated())); err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (n *node) startMembers(ctx context.Context) error {
 		}
 		b.Register() // the leader may have changed before the registrar existed
 	}
-	n.stops.Add(func(ctx context.Context) error { n.transferLeadership(ctx); return nil })
+	n.stops.Add(n.member.HandOver)
 	return nil
 }
 
@@ -135,12 +135,7 @@ func noLog(dir string) bool {
 
 // onLeaderChange handles a leadership change. The shard's loop calls it.
 func (n *node) onLeaderChange(b *groups.Replica, st shard.Status) {
-	// Without a leader, routes name a follower in its place.
-	if b.LedTerm != 0 || st.Lead == 0 {
-		n.life.markRouted()
-	}
-	b.Register()
-	n.leaveRoutesIfStopping(b)
+	n.member.LeaderChanged(b, st)
 	b.Terms.Record(st.Term, st.Lead)
 	if st.Leads {
 		n.log.Info("this member leads", "broker", b.Name, "term", st.Term)

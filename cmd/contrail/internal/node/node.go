@@ -18,6 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/stops"
 	"github.com/contrailmq/contrail/broker/cluster/controls"
 	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/cluster/member"
 	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/cluster/migration"
 	"github.com/contrailmq/contrail/broker/cluster/reports"
@@ -51,16 +52,16 @@ import (
 // node holds the parts of a server process. newNode builds them, start starts them, and they stop in reverse order.
 type node struct {
 	// The process.
-	conf     config.Config
-	log      *slog.Logger
-	budget   config.MemoryBudget
-	memory   *memory.Limits
-	registry *prometheus.Registry // metrics of the process's own telemetry
-	life     lifecycle
-	stops    stops.List
-	cancel   context.CancelCauseFunc // ends run
-	hangups  chan os.Signal          // receives SIGHUP
-	hadLog   bool                    // whether any broker group already had a log when the node started
+	conf      config.Config
+	log       *slog.Logger
+	budget    config.MemoryBudget
+	memory    *memory.Limits
+	registry  *prometheus.Registry // metrics of the process's own telemetry
+	terminate <-chan struct{}      // closed when the node is told to drain and stop
+	stops     stops.List
+	cancel    context.CancelCauseFunc // ends run
+	hangups   chan os.Signal          // receives SIGHUP
+	hadLog    bool                    // whether any broker group already had a log when the node started
 
 	// Security.
 	keys  keyring.Ring
@@ -76,6 +77,7 @@ type node struct {
 	hosts            *groups.Hosts
 	identity         *identity.Identity // nil on a single node
 	reports          reports.Exchange
+	member           *member.Member
 	backups          reports.Backups
 	objects          meta.Registry // alert rules, receivers and descriptions
 	layouts          *bodies.Layouts
@@ -127,6 +129,7 @@ func newNode(c config.Config, log *slog.Logger) *node {
 	n.reports = reports.Exchange{Groups: set, Version: fullVersion(), Format: min(shard.Format, cmp.Or(c.Log.MaxFormat, shard.Format)),
 		Status: n.ownStatus, Trail: &n.wiring.Reports}
 	n.layouts = bodies.NewLayouts(objects.Current)
+	n.member = n.newClusterMember()
 	n.controls = controls.Sharing{Groups: set, Registry: objects}
 	n.retention = retention.Setting{File: c.RetentionLimits(), IgnoreStored: c.Log.IgnoreStored, Tiered: c.Log.Store != "",
 		Check: c.CheckRetention, Registry: objects}
@@ -201,15 +204,14 @@ func (n *node) startServing(ctx context.Context) error {
 		return err
 	}
 	starts.Record(&n.groups, n.conf, Version)
-	n.startReconciler(ctx)
+	n.stops.AddFunc(n.member.Follow(ctx))
 	n.stops.AddFunc(n.users.Follow(ctx))
 	n.stops.AddFunc(n.wiring.FollowSharing())
 	n.stops.AddFunc(n.retentionChanges.Follow())
 	if err := n.keys.Follow(ctx, &n.objects, n.users, n.newUsers, &n.stops); err != nil {
 		return err
 	}
-	n.life.settles = time.Now().Add(n.settleTime())
-	n.life.markRouted() // its own name server lists it as the leader until the real one has registered
+	n.member.Serving(n.hadLog)
 	n.groups.Started.Store(true)
 	n.stops.AddFunc(n.reports.Poll())
 	n.startDefinitions(ctx)

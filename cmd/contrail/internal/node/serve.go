@@ -58,10 +58,10 @@ func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, liste
 	for {
 		running, cancel := context.WithCancelCause(ctx)
 		n := newNode(c, log)
-		n.hangups, n.cancel, n.life.terminate = hangups, cancel, terminate
+		n.hangups, n.cancel, n.terminate = hangups, cancel, terminate
 		err := n.run(running, listening)
 		cancel(nil)
-		if ctx.Err() != nil || n.life.terminated() || !errors.Is(context.Cause(running), errRestart) {
+		if ctx.Err() != nil || n.terminated() || !errors.Is(context.Cause(running), errRestart) {
 			return err
 		}
 		if err != nil {
@@ -93,7 +93,7 @@ func (n *node) run(ctx context.Context, listening func()) error {
 func (n *node) awaitStop(ctx context.Context) {
 	select {
 	case <-ctx.Done():
-	case <-n.life.terminate:
+	case <-n.terminate:
 	}
 	if cause := context.Cause(ctx); errors.Is(cause, errRestart) {
 		n.log.Info(cause.Error())

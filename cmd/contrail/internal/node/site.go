@@ -72,7 +72,7 @@ func (n *node) startSite() {
 
 // startStandby starts what a standby's node needs besides its replicas. Nothing in it writes to a log or sends alerts.
 func (n *node) startStandby(ctx context.Context) error {
-	(&reconciler{n: n}).startAll(ctx)
+	n.member.OpenSaved(ctx)
 	for name, cause := range n.groups.Topo.Failed.Range {
 		return fmt.Errorf("broker group %v: %v", name, cause)
 	}

@@ -1,11 +1,12 @@
-package cluster
+package change
 
 import (
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/contrailmq/contrail/broker/cluster/plan"
 	"github.com/contrailmq/contrail/broker/replica/shard"
-	"github.com/contrailmq/contrail/broker/replica/topology"
 )
 
 func TestReachabilityReportsEachChangeOnce(t *testing.T) {
@@ -16,7 +17,7 @@ func TestReachabilityReportsEachChangeOnce(t *testing.T) {
 		}
 		return s
 	}
-	w := &Reachability{}
+	w := &reachability{}
 	for i, step := range []struct {
 		st         *shard.Status
 		gone, back []uint64
@@ -36,14 +37,16 @@ func TestReachabilityReportsEachChangeOnce(t *testing.T) {
 	}
 }
 
-func TestSuccessorOnFullDisks(t *testing.T) {
-	for full, want := range map[[3]bool]uint64{{true, true, true}: 2, {true, true, false}: 3, {false, true, true}: 0} {
-		st := &shard.Status{ID: 1, Leads: true}
-		for i, isFull := range full {
-			st.Peers = append(st.Peers, shard.Peer{ID: uint64(i + 1), Active: true, State: shard.StateReplicating, Full: isFull})
+// Each failed leadership transfer stalls the group for about a second, so attempts must back off.
+func TestLeaderTransferBacksOff(t *testing.T) {
+	w, now, tries := &transferBackoff{}, time.Now(), 0
+	for range 3600 {
+		now = now.Add(time.Second)
+		if w.Due(now, plan.SettledFor, true) {
+			tries++
 		}
-		if got := Successor(topology.Topology{}, st, []uint64{2, 3}); got != want {
-			t.Errorf("full disks %v: got node %d, want %d", full, got, want)
-		}
+	}
+	if tries < 5 || tries > 15 {
+		t.Fatalf("got %d attempts in an hour, want 5 to 15", tries)
 	}
 }

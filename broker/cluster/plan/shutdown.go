@@ -1,32 +1,26 @@
-package cluster
+package plan
 
-import (
-	"time"
-
-	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-)
+import "time"
 
 const (
-	// RouteRefresh is the time within which clients with default settings learn a new route. They ask every 30 s.
-	RouteRefresh = 35 * time.Second
-	// NameRefresh is the time within which they learn a host name's new address. Kubernetes' DNS server and Java each
-	// cache the old one for 30 s.
-	NameRefresh = 65 * time.Second
 	// quietFor is how long no client may have used a node as the leader before all of them count as moved.
 	quietFor = 5 * time.Second
 	// newsDelay is how long nodes that get a signal together may take to learn of each other's.
 	newsDelay = 2 * time.Second
 )
 
-// A Drain is the state of a node that has been told to stop.
-type Drain struct {
+// A Shutdown is the state of a node that has been told to stop.
+type Shutdown struct {
 	Elapsed        time.Duration // since the signal
 	SinceRouted    time.Duration // since a route may last have named the node as a leader
 	SinceForwarded time.Duration // since the node last forwarded a client's request to a leader
 	Clients        int           // connections of clients
-	OthersTakeOver bool          // see health.Stop
+	OthersTakeOver bool          // see Stop
 	Needed         bool          // a broker group's majority depends on the node
 }
+
+// ShutdownLimits holds the settings below shutdown.
+type ShutdownLimits struct{ DrainFor, BalancerDelay, KeepMajorityFor time.Duration }
 
 // A Wait is the reason for which a stopping node keeps running.
 type Wait string
@@ -41,13 +35,13 @@ const (
 )
 
 // Wait returns the reason to keep running, within the limits of c.
-func (d Drain) Wait(c config.Shutdown) Wait {
-	keepsMajority := d.Elapsed < time.Duration(c.KeepMajorityFor)
-	drains := d.Elapsed < time.Duration(c.DrainFor) && d.OthersTakeOver
+func (d Shutdown) Wait(c ShutdownLimits) Wait {
+	keepsMajority := d.Elapsed < c.KeepMajorityFor
+	drains := d.Elapsed < c.DrainFor && d.OthersTakeOver
 	switch {
 	case drains && d.InUse():
 		return WaitForClients
-	case drains && d.Elapsed < time.Duration(c.BalancerDelay):
+	case drains && d.Elapsed < c.BalancerDelay:
 		return WaitForBalancer
 	case keepsMajority && d.OthersTakeOver && d.Elapsed < newsDelay:
 		return WaitForNews
@@ -59,7 +53,7 @@ func (d Drain) Wait(c config.Shutdown) Wait {
 
 // InUse reports whether a client may still send to the node. Open connections alone do not show that, because clients
 // keep them for minutes after they have moved.
-func (d Drain) InUse() bool {
+func (d Shutdown) InUse() bool {
 	mayHaveOldRoute := d.Clients > 0 && d.SinceRouted < RouteRefresh
 	missedRefresh := d.SinceForwarded < quietFor
 	return mayHaveOldRoute || missedRefresh

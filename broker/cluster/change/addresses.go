@@ -1,6 +1,7 @@
-package node
+package change
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,11 +11,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/base/hostport"
+	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 const (
@@ -25,11 +25,11 @@ const (
 
 // addGroup returns p with a new broker group, for which it gets an address from each node. If the group exists, it
 // corrects the addresses that c names. It fills in c.Nodes if that is empty.
-func (n *node) addGroup(p topology.Topology, c *inspect.ClusterChange, now int64) (topology.Topology, error) {
-	layout := n.layout()
+func (e *Executor) addGroup(ctx context.Context, p topology.Topology, c *inspect.ClusterChange) (topology.Topology, error) {
+	layout := e.cluster
 	old, exists := p.Group(c.Group)
 	if len(c.Nodes) == 0 {
-		c.Nodes = n.conf.Replication.InitialMembers()
+		c.Nodes = slices.Clone(e.Founders)
 	}
 	slices.Sort(c.Nodes)
 	for id := range c.Addrs {
@@ -37,17 +37,17 @@ func (n *node) addGroup(p topology.Topology, c *inspect.ClusterChange, now int64
 			return p, fmt.Errorf("an address is given for node %d, but the cluster has nodes %v", id, layout.Nodes)
 		}
 	}
-	g := topology.Group{Name: c.Group, InitialMembers: c.Nodes, AddedAt: now}
+	g := topology.Group{Name: c.Group, InitialMembers: c.Nodes, AddedAt: e.host.Now().UnixMilli()}
 	if exists {
 		if _, err := p.AddGroup(layout, g); err != nil { // the initial members differ
 			return p, err
 		}
-		return n.correctAddrs(p, old, c.Addrs)
+		return e.correctAddrs(ctx, p, old, c.Addrs)
 	}
 	err := errors.Join(topology.CheckName(c.Group), topology.CheckInitialMembers(layout, c.Nodes),
-		n.conf.External.CheckPortOf(c.Group))
+		e.CheckName(c.Group))
 	if err == nil {
-		g.Addrs, err = n.collectAddrs(p, c)
+		g.Addrs, err = e.collectAddrs(ctx, p, c)
 	}
 	if err != nil {
 		return p, err
@@ -56,12 +56,12 @@ func (n *node) addGroup(p topology.Topology, c *inspect.ClusterChange, now int64
 }
 
 // correctAddrs returns p with other addresses for g. Each node must agree to its new address.
-func (n *node) correctAddrs(p topology.Topology, g topology.Group, addrs map[uint64]string) (topology.Topology, error) {
+func (e *Executor) correctAddrs(ctx context.Context, p topology.Topology, g topology.Group, addrs map[uint64]string) (topology.Topology, error) {
 	for _, id := range slices.Sorted(maps.Keys(addrs)) {
 		if addrs[id] == g.Addrs[id] {
 			continue
 		}
-		offered, rejected := n.requestOffer(id, g.Name, addrs[id], true)
+		offered, rejected := e.requestOffer(ctx, id, g.Name, addrs[id], true)
 		if rejected != nil {
 			return p, fmt.Errorf("node %d: %s", id, rejected.Text)
 		}
@@ -70,7 +70,7 @@ func (n *node) correctAddrs(p topology.Topology, g topology.Group, addrs map[uin
 				id, g.Name, offered)
 		}
 		var err error
-		if p, err = p.SetAddr(n.layout(), g.Name, id, offered); err != nil {
+		if p, err = p.SetAddr(e.cluster, g.Name, id, offered); err != nil {
 			return p, err
 		}
 	}
@@ -79,16 +79,16 @@ func (n *node) correctAddrs(p topology.Topology, g topology.Group, addrs map[uin
 
 // collectAddrs returns each node's address for a new broker group. This node proposes them, because only the meta group's
 // leader is sure to know the addresses of all earlier groups.
-func (n *node) collectAddrs(p topology.Topology, c *inspect.ClusterChange) (map[uint64]string, error) {
-	addrs, taken := map[uint64]string{}, n.conf.ReservedAddresses() // several nodes may share a host
-	for _, peer := range n.conf.Replication.Nodes {
+func (e *Executor) collectAddrs(ctx context.Context, p topology.Topology, c *inspect.ClusterChange) (map[uint64]string, error) {
+	addrs, taken := map[uint64]string{}, slices.Clone(e.Reserved) // several nodes may share a host
+	for _, peer := range e.Layout.Nodes {
 		candidates := []string{c.Addrs[peer.ID]}
 		if candidates[0] == "" {
 			candidates = nextAddrs(p, &peer, c.Group, slices.AppendSeq(slices.Clone(taken), maps.Values(c.Addrs)))
 		} else if slices.Contains(taken, candidates[0]) {
 			return nil, fmt.Errorf("node %d: address %s is already in use in the cluster", peer.ID, candidates[0])
 		}
-		addr, err := n.firstAccepted(c, peer.ID, candidates)
+		addr, err := e.firstAccepted(ctx, c, peer.ID, candidates)
 		if err != nil {
 			return nil, err
 		}
@@ -100,10 +100,10 @@ func (n *node) collectAddrs(p topology.Topology, c *inspect.ClusterChange) (map[
 
 // firstAccepted returns the first candidate on which a node can listen. An initial member must respond, because
 // bootstrapping needs them all. Any other node that is down gets the first candidate.
-func (n *node) firstAccepted(c *inspect.ClusterChange, node uint64, candidates []string) (string, error) {
+func (e *Executor) firstAccepted(ctx context.Context, c *inspect.ClusterChange, node uint64, candidates []string) (string, error) {
 	cause := "no port is left"
 	for _, addr := range candidates {
-		offered, rejected := n.requestOffer(node, c.Group, addr, false)
+		offered, rejected := e.requestOffer(ctx, node, c.Group, addr, false)
 		switch {
 		case rejected == nil:
 			return offered, nil
@@ -120,14 +120,14 @@ func (n *node) firstAccepted(c *inspect.ClusterChange, node uint64, candidates [
 	return "", fmt.Errorf("node %d: %s; specify a free address with --address", node, cause)
 }
 
-func (n *node) requestOffer(node uint64, group, addr string, corrects bool) (string, *service.Error) {
-	offered, rejected := requestChange(n.groups.Addr(n.groups.Meta().Name, node), offerTimeout,
+func (e *Executor) requestOffer(ctx context.Context, node uint64, group, addr string, corrects bool) (string, *service.Error) {
+	offered, rejected := e.host.Send(ctx, node, offerTimeout,
 		inspect.ClusterChange{Kind: inspect.Offer, Group: group, Addrs: map[uint64]string{node: addr}, Corrects: corrects})
 	return string(offered), rejected
 }
 
 // nextAddrs returns up to portTries addresses above a node's highest broker port that are neither in p nor in taken.
-func nextAddrs(p topology.Topology, node *config.ReplicationNode, group string, taken []string) (free []string) {
+func nextAddrs(p topology.Topology, node *groups.Node, group string, taken []string) (free []string) {
 	host, last := "", 0
 	addrs := slices.Collect(maps.Values(node.Brokers))
 	for _, g := range p.Groups {
@@ -149,32 +149,24 @@ func nextAddrs(p topology.Topology, node *config.ReplicationNode, group string, 
 	return free
 }
 
-// offerAddr returns an address on which this node can listen for a broker group: the current one if the group is
+// offer returns an address on which this node can listen for a broker group: the current one if the group is
 // running, else the one that c requests, else the next free one. It fails if the requested address is in use.
-func (n *node) offerAddr(c inspect.ClusterChange) (string, error) {
-	r := &n.conf.Replication
-	if b := n.groups.Find(c.Group); b != nil {
-		return b.Advertised, nil
+func (e *Executor) offer(c inspect.ClusterChange) (string, error) {
+	self, p := e.Layout.Self, e.store.Current()
+	if r := e.replica(c.Group); r != nil {
+		return r.Addr(), nil
 	}
-	if _, failed := n.groups.Topo.Failed.Load(c.Group); c.Corrects && !failed { // it may be about to open the old address
+	if _, failed := e.store.Failed.Load(c.Group); c.Corrects && !failed { // it may be about to open the old address
 		return "", fmt.Errorf("broker group %s is still starting; try again", c.Group)
 	}
-	if requested := c.Addrs[r.ID]; requested != "" {
-		return requested, checkAddrFree(requested)
+	if requested := c.Addrs[self]; requested != "" {
+		return requested, e.host.CanListen(requested)
 	}
 	err := errors.New("no port is left")
-	for _, addr := range nextAddrs(n.groups.Topology(), r.Node(r.ID), c.Group, n.reservedAddresses()) {
-		if err = checkAddrFree(addr); err == nil {
+	for _, addr := range nextAddrs(p, e.Layout.Node(self), c.Group, e.Reserved) {
+		if err = e.host.CanListen(addr); err == nil {
 			return addr, nil
 		}
 	}
 	return "", fmt.Errorf("%w; specify a free address with --address", err)
-}
-
-func checkAddrFree(addr string) error {
-	l, err := net.Listen("tcp", hostport.Listen(addr))
-	if err != nil {
-		return err
-	}
-	return l.Close()
 }

@@ -1,0 +1,81 @@
+package change
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/cluster/plan"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/service"
+)
+
+// examine asks every feature what the removal of a broker group would cost it. This node must lead that group. Unless c is a dry run,
+// the group is frozen first, and stays so until it is removed or the goal plan.Writable thaws it.
+func (e *Executor) examine(ctx context.Context, c inspect.ClusterChange) ([]inspect.Obstacle, *service.Error) {
+	r := e.replica(c.Group)
+	if r == nil || c.Removal == nil || !r.Service().Leads() {
+		return nil, service.Reject(service.CodeServiceNotAvailable, "node %d does not lead broker group %.100s", e.Layout.Self, c.Group)
+	}
+	confirm := r.Barrier
+	if !c.DryRun {
+		confirm = func(ctx context.Context) error { return e.freeze(ctx, r) }
+	}
+	if err := confirm(ctx); err != nil {
+		return nil, service.Reject(service.CodeServiceNotAvailable, "the leader of %s cannot confirm its state: %v", c.Group, err)
+	}
+	removal := *c.Removal
+	removal.Now, removal.Stored = e.host.Now(), r.Service().StoredTopics()
+	found := ask(slices.Concat(r.Service().Features(), e.Features), &removal)
+	if willNotCommit := !c.DryRun && !c.Force && len(found) > 0; willNotCommit {
+		e.setFrozenAt(c.Group, removal.Now.Add(-e.Times.Freeze))
+	}
+	return plan.Bounded(found), nil
+}
+
+func ask(features []inspect.Feature, r *inspect.Removal) (all []inspect.Obstacle) {
+	for _, f := range features {
+		all = append(all, f.ObstaclesTo(r)...)
+	}
+	return all
+}
+
+// freeze first revokes the ticket of a thaw that is under way. That thaw may have raised the topology's version before this removal read
+// it, and would then end the freeze without ruling the removal out.
+func (e *Executor) freeze(ctx context.Context, r Replica) error {
+	e.setFrozenAt(r.Name(), e.host.Now())
+	if err := r.ChangeFreeze(ctx, shard.FreezeChange{Revoke: true}); err != nil {
+		return err
+	}
+	return r.ChangeFreeze(ctx, shard.FreezeChange{Freeze: true})
+}
+
+// thaw lets a broker group accept writes again, once the topology has ruled out the removals that rely on its freeze.
+func (e *Executor) thaw(ctx context.Context, r Replica, abandon inspect.ClusterChange) error {
+	ticket := r.Service().Shard().ThawTicket()
+	if rejected := e.submit(ctx, abandon); rejected != nil {
+		return rejected
+	}
+	err := r.ChangeFreeze(ctx, shard.FreezeChange{Ticket: ticket})
+	e.Log.Warn("the removal of a broker group did not finish; resuming its writes", "broker", r.Name(), "err", err)
+	return err
+}
+
+// noteFrozen returns plan.Group.FrozenAt.
+func (e *Executor) noteFrozen(group string, frozen bool, now time.Time) time.Time {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !frozen {
+		delete(e.frozenAt, group)
+	} else if at := e.frozenAt[group]; at.IsZero() || at.After(now.Add(e.Times.Freeze)) { // the clock may have been set back
+		e.frozenAt[group] = now
+	}
+	return e.frozenAt[group]
+}
+
+func (e *Executor) setFrozenAt(group string, at time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.frozenAt[group] = at
+}

@@ -1,2 +1,0 @@
-// Package cluster decides when a stopping node may go, and which node should take over its broker groups.
-package cluster
