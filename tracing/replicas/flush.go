@@ -53,6 +53,9 @@ func (t *Set) holdInCluster(now time.Time) time.Duration {
 			return 0
 		}
 	}
+	if t.spareSince.Load() != 0 { // it may be stopped soon
+		return 0
+	}
 	if t.hasEarlierRelease(now) { // it would report held rows as lag
 		return 0
 	}

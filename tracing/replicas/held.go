@@ -112,12 +112,18 @@ type holders struct {
 
 // Recent implements clickhouse.Holders.
 func (h holders) Recent(ctx context.Context) (*recent.Rows, recent.Missing) {
+	return h.recent(ctx, nil)
+}
+
+// recent is like Recent, but does not ask the given nodes.
+func (h holders) recent(ctx context.Context, without []uint64) (*recent.Rows, recent.Missing) {
 	// Without a snapshot, a query relies on the engine's flush. That does not wait for other nodes that are busy.
 	behind := recent.Missing{Behind: h.t.o.Cluster != nil}
 	if st := h.t.status(h.r); st.Stopped != "" || st.LagMicros > lagCurrent.Microseconds() {
 		return nil, behind
 	}
 	others, unreachable := h.others()
+	others = slices.DeleteFunc(others, func(id uint64) bool { return slices.Contains(without, id) })
 	if slices.ContainsFunc(others, func(id uint64) bool { return !h.servesHeld(id) }) {
 		return nil, recent.Missing{}
 	}
@@ -132,7 +138,11 @@ func (h holders) Recent(ctx context.Context) (*recent.Rows, recent.Missing) {
 	asking.Wait()
 	var silent []string
 	for i, id := range others {
-		if errs[i] != nil && !errors.Is(errs[i], ErrDeclined) {
+		switch {
+		case errs[i] == nil:
+		case h.t.dispensable(id, h.r): // it is stopping, and its rows are in the store
+			return h.recent(ctx, append(without, id))
+		case !errors.Is(errs[i], ErrDeclined):
 			silent = append(silent, h.t.o.Cluster.NodeName(id))
 		}
 	}
@@ -174,7 +184,7 @@ func (h holders) others() (ids []uint64, unreachable []string) {
 	}
 	for _, id := range c.IDs {
 		switch {
-		case id == c.ID:
+		case id == c.ID, h.t.left(id, h.r, time.Now()):
 		case time.Since(c.Reports.of(id).at) < silence || len(c.GroupsLedBy(id)) > 0:
 			ids = append(ids, id)
 		case c.HoldsReplica(id):

@@ -287,7 +287,11 @@ func (k *keeper) survey(ctx context.Context, now time.Time, refilling bool) (err
 		p := k.progressOf(id, report)
 		silent := now.Sub(report.at) > silence
 		spare := !cluster.HoldsReplica(id)
-		if spare && k.stamp.Shipped[id] == 0 && (silent || p.ToMicros == 0) {
+		if k.t.left(id, k.replica, now) {
+			delete(k.stamp.Shipped, id)
+			continue
+		}
+		if spare && k.stamp.Shipped[id] == 0 && (now.Sub(report.at) >= inspect.ReportMaxAge || p.ToMicros == 0) {
 			continue // the node has no records for this replica
 		}
 

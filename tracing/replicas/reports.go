@@ -84,7 +84,8 @@ func (t *Set) sharedState(last inspect.TrailReplica, now time.Time) inspect.Trai
 			p = report.Shipped[0]
 		}
 		silent := now.Sub(report.at) > silence
-		if silent && len(t.o.Cluster.GroupsLedBy(id)) == 0 || p.ToMicros == 0 && !t.o.Cluster.HoldsReplica(id) {
+		if silent && len(t.o.Cluster.GroupsLedBy(id)) == 0 || p.ToMicros == 0 && !t.o.Cluster.HoldsReplica(id) ||
+			t.left(id, t.replicas[0], now) {
 			continue
 		}
 		s.ToMicros = min(s.ToMicros, p.ToMicros)
@@ -183,9 +184,11 @@ func (t *Set) watchReplicas() {
 	t.selector.state.Store(&state)
 	publish := func(now time.Time) {
 		report := &inspect.TrailReport{Shipped: map[uint64]inspect.TrailProgress{}, ServesHeld: true, HoldsLong: true}
+		t.noteSpare(now)
 		for _, r := range t.replicas {
-			report.Shipped[r.node] = r.reportedProgress()
+			report.Shipped[r.node] = t.ownProgress(r)
 		}
+		t.noteAnnounced(report, now)
 		if t.keeper != nil {
 			report.Replica = t.keeper.report()
 		}
@@ -201,7 +204,8 @@ func (t *Set) watchReplicas() {
 			return
 		}
 		silent := now.Sub(t.o.Cluster.Reports.of(from.node).at) >= silence
-		if t.selector.shouldSwitch(state(to), state(from), silent && t.o.Cluster.Connected(from.node), now) {
+		if t.selector.shouldSwitch(state(to), state(from), silent && t.o.Cluster.Connected(from.node), now) ||
+			t.leavesSpare(from, to, state(to)) {
 			t.o.Log.Info("switching queries to the other trail replica", "trail_node", to.node)
 			t.switchReplica()
 		}

@@ -87,6 +87,9 @@ type Set struct {
 	trustedFrom atomic.Int64 // in Unix microseconds; see distrustMemory
 	longHold    atomic.Int64 // the last result of holdInCluster
 
+	spareSince     atomic.Int64              // in Unix microseconds, or 0; see spare.go
+	announcedSpare atomic.Pointer[time.Time] // nil unless the reports say so
+
 	tee          trail.Sink      // exports spans; may be nil
 	shipping     context.Context // ends in StopShipping
 	stopShipping context.CancelFunc

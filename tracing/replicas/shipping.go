@@ -65,11 +65,15 @@ func (t *Set) StartShipping(ctx context.Context, tee trail.Sink, groups ...Broke
 
 // StopShipping writes the buffered rows and stops the shippers.
 func (t *Set) StopShipping(ctx context.Context) {
+	if t.o.Cluster != nil {
+		t.noteSpare(time.Now())
+	}
 	var flushed sync.WaitGroup
 	for _, r := range t.replicas {
 		flushed.Go(func() { r.flushLast(ctx, cmp.Or(t.o.FlushTimeout, defaultFlushTimeout)) })
 	}
 	flushed.Wait()
+	t.announceLeaving(ctx)
 	t.stopShipping()
 	t.workers.Wait()
 }

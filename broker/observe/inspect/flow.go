@@ -61,6 +61,8 @@ type TrailProgress struct {
 	NotRecorded uint64 `json:"notRecorded"`
 	// Logs names the broker groups whose logs the node ships, and which ToMicros therefore includes.
 	Logs []string `json:"logs,omitempty"`
+	// Spare is set if the node has no replica of any broker group, and ToMicros covers the time in which it had one.
+	Spare bool `json:"spare,omitempty"`
 }
 
 // TrailReplica is the state of a trail replica.
