@@ -68,7 +68,7 @@ func (s *Snapshot) causeOf(a *Alarm) *Cause {
 // explainedBy returns a function that reports whether a node's failure explains an alert, and whether that is only suspected.
 func (s *Snapshot) explainedBy(a *Alarm) (explains func(*Node) bool, suspected bool) {
 	switch a.Rule {
-	case "node-down", "log-failed":
+	case "node-down", "log-failed", "node-unfit":
 		return func(n *Node) bool { return n.Name == cmp.Or(a.Labels["instance"], a.Labels["node_id"]) }, false
 	case "member-out-of-sync":
 		return func(n *Node) bool { return n.failed() && strconv.FormatUint(n.ID, 10) == a.Labels["member"] }, false

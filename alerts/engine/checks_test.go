@@ -160,6 +160,7 @@ var symptoms = map[string]symptom{
 	"node-down": {nodes(func(*Node, int) {}), nodes(func(n *Node, _ int) { n.Away = true }), ofInstance2, 0},
 	"log-failed": {nodes(func(*Node, int) {}),
 		nodes(func(n *Node, _ int) { n.Stopped = "fdatasync: input/output error" }), ofNode2, 0},
+	"node-unfit":       {nodes(func(n *Node, _ int) { n.Unfit = inspect.UnfitLogFailed }), nodes(func(n *Node, _ int) { n.Unfit = inspect.UnfitFiles }), ofNode2, 0},
 	"messages-missing": {nodes(func(*Node, int) {}), nodes(func(n *Node, _ int) { n.MissingMessages = "1-1.kept" }), ofNode2, 0},
 	"deleted-early":    {nodes(func(*Node, int) {}), nodes(func(n *Node, _ int) { n.DeletedEarly = "clicks" }), ofNode2, 0},
 	"log-store-down": {nodes(func(*Node, int) {}),

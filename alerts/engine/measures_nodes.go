@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
 // nodeReaders reads the measures of processes, disks, certificates, broker groups and the trail.
@@ -15,6 +16,7 @@ var nodeReaders = map[*rules.Measure]reader{
 	rules.Unreachable: withoutLeader(kind{allNodes, instanceLabels}, heardFacts,
 		func(t *target) reading { return yesIf(t.node.Away) }),
 	rules.LogFailed:       ofFailure(func(n *Node) string { return n.Stopped }),
+	rules.Unfit:           ofFailure((*Node).shortage),
 	rules.LogStoreFailing: ofFailure(func(n *Node) string { return n.StoreFailure }),
 	rules.MessagesMissing: ofFailure(func(n *Node) string { return n.MissingMessages }),
 	rules.DeletedEarly:    ofFailure(func(n *Node) string { return n.DeletedEarly }),
@@ -170,6 +172,14 @@ func ofFailure(why func(*Node) string) reader {
 			return freezeFacts(Fact{Name: "why", Unit: UnitText, Text: why(t.node)})
 		},
 		func(t *target) reading { return yesIf(why(t.node) != "") })
+}
+
+// shortage returns why a node is unfit, unless the alert about its failed log says so.
+func (n *Node) shortage() string {
+	if n.Unfit == inspect.UnfitLogFailed {
+		return ""
+	}
+	return n.Unfit
 }
 
 func brokerEvidence(t *target) func() Frozen { return freezeBroker(*t.broker) }

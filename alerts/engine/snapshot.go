@@ -85,6 +85,7 @@ type Node struct {
 	DiskTotal       int64     `json:"diskTotal"`
 	DiskFree        int64     `json:"diskFree"`
 	Stopped         string    `json:"stopped"`                   // why the node rejects writes
+	Unfit           string    `json:"unfit,omitempty"`           // see inspect.Node
 	StoreFailure    string    `json:"storeFailure,omitempty"`    // why it cannot offload segments
 	MissingMessages string    `json:"missingMessages,omitempty"` // why it cannot read some retained messages
 	DeletedEarly    string    `json:"deletedEarly,omitempty"`    // a topic that the size limit has cut short

@@ -119,6 +119,7 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 		case m.State == "unknown":
 			inSync++ // the leader has not reported yet, so a failure must not be assumed either
 			a.add(inspect.Unknown, "replica-unknown", m.ID, g.Name)
+		case cannotStore(node.Status): // it does not catch up by itself, and its node's problem says why
 		case node.Reachable:
 			a.apply("member-out-of-sync", a.ofGroup(inspect.BrokerGroup{Leader: g.Leader, Members: []inspect.BrokerMember{m}}), m.ID, g.Name)
 		}
@@ -126,6 +127,11 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 	if inSync < voters && inSync <= voters/2+1 {
 		a.add(inspect.Warning, "no-redundancy", 0, g.Name, "inSync", inSync, "replicas", voters)
 	}
+}
+
+// cannotStore reports whether a node is known to have a fault that stops its logs.
+func cannotStore(s *inspect.NodeStatus) bool {
+	return s != nil && (s.Stopped != "" || slices.Contains([]string{inspect.UnfitDisk, inspect.UnfitStuck, inspect.UnfitInodes}, s.Unfit))
 }
 
 func (a *assessment) checkSite() {
@@ -163,9 +169,10 @@ func (a *assessment) checkNode(n *inspect.NodeHealth) {
 	if s == nil {
 		return
 	}
-	own := a.ofNode(engine.Node{DiskTotal: s.DiskTotal, DiskFree: s.DiskFree, Stopped: s.Stopped, StoreFailure: s.StoreFailure,
+	own := a.ofNode(engine.Node{DiskTotal: s.DiskTotal, DiskFree: s.DiskFree, Stopped: s.Stopped, Unfit: s.Unfit, StoreFailure: s.StoreFailure,
 		MissingMessages: s.MissingMessages, DeletedEarly: s.DeletedEarly})
 	a.apply("log-failed", own, n.ID, "", "error", s.Stopped)
+	a.apply("node-unfit", own, n.ID, "", "cause", s.Unfit, "problem", "unfit-"+s.Unfit, "advice", "unfit-"+s.Unfit+"-advice")
 	a.apply("log-store-down", own, n.ID, "", "error", s.StoreFailure)
 	a.checkDisk(n.ID, s, own)
 	for i := range s.Certificates {

@@ -93,6 +93,7 @@ func TestAssess(t *testing.T) {
 		"full disk":               {func(s subject) { s.node.Status.DiskFree = 10 }, "critical disk-nearly-full"},
 		"unknown disk":            {func(s subject) { s.node.Status.DiskTotal = 0 }, "unknown disk-unknown"},
 		"stopped log":             {func(s subject) { s.node.Status.Stopped = "I/O error" }, "critical log-failed"},
+		"no descriptors":          {func(s subject) { s.node.Status.Unfit = inspect.UnfitFiles }, "warning node-unfit"},
 		"damaged file":            {func(s subject) { s.node.Status.MissingMessages = "1-1.kept" }, "critical messages-missing"},
 		"size limit":              {func(s subject) { s.node.Status.DeletedEarly = "clicks" }, "warning deleted-early"},
 		"wrong clock":             {func(s subject) { s.node.Status.ClockError = 60_000 }, "warning clock-differs"},

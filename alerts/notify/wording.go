@@ -106,7 +106,7 @@ func cameBack(l catalog.Locale, a *engine.Alarm, code string) string {
 // text describes the usual cause.
 var consequenceRules = []string{"unread-deleted", "unread-deleted-soon", "ordered-queue-blocked", "subscriptions-differ",
 	"client-id-shared", "order-not-kept", "dead-letters", "dead-letters-expire", "disk-nearly-full", "log-store-down",
-	"clock-jumped", "certificate-expiring", "certificate-reload-failed", "limit-near", "files-near-limit", "trail-down"}
+	"clock-jumped", "certificate-expiring", "certificate-reload-failed", "limit-near", "files-near-limit", "trail-down", "node-unfit"}
 
 // rule words a firing alert that a threshold raised. A live finding about the same problem supplies only the cause and
 // its next step, so that the text has one set of figures.

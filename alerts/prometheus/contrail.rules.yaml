@@ -387,6 +387,17 @@ groups:
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#log-failed'
           summary: '{{ $labels.node_id }} rejects writes because its log failed'
+      - alert: ContrailNodeUnfit
+        expr: max by (cluster, node_id) (contrail_unfit) > 0
+        for: 1m
+        labels:
+          alarm: node-unfit
+          severity: major
+        annotations:
+          description: The node may turn away clients or fail to store messages. It leads a broker group only if no other node can. Read the cause and its remedy on the cluster page, or in contrail cluster status.
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/cluster'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#node-unfit'
+          summary: '{{ $labels.node_id }} has run out of a resource, or cannot use its disk'
       - alert: ContrailNoLeader
         expr: 1 - max by (cluster, broker_group) (contrail_broker_group_has_leader) > 0
         for: 1m
@@ -530,7 +541,7 @@ groups:
           alarm: files-near-limit
           severity: major
         annotations:
-          description: Connections count as files. At the limit, no client can connect and the log cannot open its next segment. Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the node.
+          description: Connections count as files. Shortly before the limit, the node turns away new clients. Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the node.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/clients'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#files-near-limit'
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit of open files and connections (threshold 80%)'

@@ -911,6 +911,34 @@ tests:
               page: http://10.0.0.1:8080/
               runbook_url: http://10.0.0.2:8080/docs/runbook#log-failed
               summary: n1 rejects writes because its log failed
+  - name: node-unfit
+    interval: 1m
+    input_series:
+      - series: contrail_build_info{instance="10.0.0.2:8080"}
+        values: 1x1000
+      - series: contrail_leader{cluster="c",node_id="n1",instance="10.0.0.1:8080"}
+        values: "0x1000"
+      - series: contrail_unfit{cluster="c",node_id="n1"}
+        values: 1x5
+      - series: contrail_unfit{cluster="c",node_id="n2"}
+        values: 1 0x4
+    alert_rule_test:
+      - eval_time: 0ms
+        alertname: ContrailNodeUnfit
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: ContrailNodeUnfit
+        exp_alerts:
+          - exp_labels:
+              alarm: node-unfit
+              cluster: c
+              node_id: n1
+              severity: major
+            exp_annotations:
+              description: The node may turn away clients or fail to store messages. It leads a broker group only if no other node can. Read the cause and its remedy on the cluster page, or in contrail cluster status.
+              page: http://10.0.0.1:8080/cluster
+              runbook_url: http://10.0.0.2:8080/docs/runbook#node-unfit
+              summary: n1 has run out of a resource, or cannot use its disk
   - name: log-store-down
     interval: 1m
     input_series:
@@ -1294,7 +1322,7 @@ tests:
               job: contrail
               severity: major
             exp_annotations:
-              description: Connections count as files. At the limit, no client can connect and the log cannot open its next segment. Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the node.
+              description: Connections count as files. Shortly before the limit, the node turns away new clients. Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the node.
               page: http://10.0.0.2:8080/clients
               runbook_url: http://10.0.0.2:8080/docs/runbook#files-near-limit
               summary: a uses 90% of its limit of open files and connections (threshold 80%)

@@ -190,6 +190,8 @@ var scenarios = []scenario{
 			`contrail_start_time_seconds{cluster="c",node_id="n2"} 100x9 700x30`}},
 	{id: "log-failed", at: "1m", labels: ofN1(), summary: "n1 rejects writes because its log failed", series: []string{
 		`contrail_stopped{cluster="c",node_id="n1"} 1x5`, `contrail_stopped{cluster="c",node_id="n2"} 0x5`}},
+	{id: "node-unfit", at: "2m", labels: ofN1(), summary: "n1 has run out of a resource, or cannot use its disk", series: []string{
+		`contrail_unfit{cluster="c",node_id="n1"} 1x5`, `contrail_unfit{cluster="c",node_id="n2"} 1 0x4`}},
 	{id: "log-store-down", at: "6m", labels: ofN1(), summary: "n1 cannot write to log.store", series: []string{
 		`contrail_log_store_failing{cluster="c",node_id="n1"} 1x10`,
 		`contrail_log_store_failing{cluster="c",node_id="n2"} 1x2 0x7`}},

@@ -113,6 +113,8 @@ var (
 	LogFailed = &Measure{Where: ofNode, YesNo: true, Query: `max BY (contrail_stopped)`}
 	// LogStoreFailing is 1 if a node cannot write to the object store.
 	LogStoreFailing = &Measure{Where: ofNode, YesNo: true, Query: `max BY (contrail_log_store_failing)`}
+	// Unfit is 1 if a node runs but cannot work properly, for another reason than a failed log.
+	Unfit = &Measure{Where: ofNode, YesNo: true, Query: `max BY (contrail_unfit)`}
 	// MessagesMissing is 1 if a node cannot read some messages that outlived their segment.
 	MessagesMissing = &Measure{Where: ofNode, YesNo: true, Query: `max BY (contrail_log_messages_missing)`}
 	// DeletedEarly is 1 if the size limit has recently deleted messages before their time.

@@ -31,6 +31,13 @@ var nodes = []Rule{
 		Page:    "/",
 	},
 	{
+		ID: "node-unfit", Alert: "ContrailNodeUnfit", Severity: Major,
+		Hold:    minute,
+		Value:   Unfit,
+		Summary: `{{ $labels.node_id }} has run out of a resource, or cannot use its disk`,
+		Page:    "/cluster",
+	},
+	{
 		ID: "no-leader", Alert: "ContrailNoLeader", Severity: Critical,
 		Hold:    minute,
 		Value:   Leaderless,

@@ -17,7 +17,7 @@ import (
 func (a *Source) ownReport() engine.Node {
 	in := a.View.InspectNode()
 	f := engine.Node{Name: a.Groups.Name, ID: a.Groups.Self, At: time.Now(), DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
-		Stopped: in.Stopped, StoreFailure: in.StoreFailure, ClockJump: in.ClockJump,
+		Stopped: in.Stopped, Unfit: in.Unfit, StoreFailure: in.StoreFailure, ClockJump: in.ClockJump,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly,
 		Files: openFiles(), Backups: a.Backups(), Site: in.Site, Certificates: a.Certificates()}
 	f.Sends.All, f.Sends.Failed, f.Sends.Slow = a.Latency.Sends(rules.IsServerError)

@@ -419,6 +419,19 @@ node-restarts.first-step:
   en: "Read its log from before the last starts, and check the kernel log for an out-of-memory kill."
   zh: "查看最近几次启动之前的日志，并检查内核日志中是否有 OOM 记录。"
 
+node-unfit.title:
+  en: "A node cannot work properly"
+  zh: "节点无法正常工作"
+node-unfit.summary:
+  en: "{node_id} {ended:tense|has|had} run out of a resource, or {ended:tense|cannot|could not} use its disk"
+  zh: "{node_id} 的某项资源已耗尽，或无法使用磁盘"
+node-unfit.meaning:
+  en: "The node may turn away clients or fail to store messages. It leads a broker group only if no other node can."
+  zh: "该节点可能拒绝客户端或无法存储消息。只有其他节点都不能担任主节点时，它才会担任。"
+node-unfit.first-step:
+  en: "Read the cause and its remedy on the cluster page, or in contrail cluster status."
+  zh: "在集群页面或 contrail cluster status 中查看原因和处理方法。"
+
 log-failed.title:
   en: "A node's log failed"
   zh: "节点的日志写入失败"
@@ -595,8 +608,8 @@ files-near-limit.summary:
   en: "{instance} {ended:tense|uses|used} {value:percent} of its limit of open files and connections (threshold {threshold:percent})"
   zh: "{instance} 打开的文件和连接数已达系统上限的 {value:percent}（阈值 {threshold:percent}）"
 files-near-limit.meaning:
-  en: "Connections count as files. At the limit, no client can connect and the log cannot open its next segment."
-  zh: "连接也算作文件。达到上限后客户端无法连接，日志也无法打开下一个段。"
+  en: "Connections count as files. Shortly before the limit, the node turns away new clients."
+  zh: "连接也算作文件。接近上限时，节点会拒绝新的客户端。"
 files-near-limit.first-step:
   en: "Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the node."
   zh: "调大可打开文件数（LimitNOFILE、ulimit -n）并重新启动节点。"

@@ -71,6 +71,54 @@ log-failed:
 log-failed.next:
   en: "Check the node's disk, and then restart the node."
   zh: "请检查该节点的磁盘，然后重启节点。"
+node-unfit:
+  en: "{node} {problem:phrase}. It leads only if no other node can."
+  zh: "{node} {problem:phrase}。只有其他节点都不能担任主节点时，它才会担任。"
+node-unfit.next:
+  en: "{advice:phrase}. It returns to service by itself."
+  zh: "{advice:phrase}。之后它会自动恢复服务。"
+unfit-disk:
+  en: "cannot write to its data directory, whose disk is read-only or has failed"
+  zh: "无法写入数据目录，其磁盘为只读或已故障"
+unfit-disk-advice:
+  en: "Check the node's disk and its kernel log, and make the file system writable again"
+  zh: "请检查该节点的磁盘和内核日志，并让文件系统恢复可写"
+unfit-stuck:
+  en: "has a replica that hangs, usually because its disk does not respond"
+  zh: "上有副本卡住，通常是因为磁盘没有响应"
+unfit-stuck-advice:
+  en: "Check the node's disk, and whether its file system is frozen"
+  zh: "请检查该节点的磁盘，以及文件系统是否被冻结"
+unfit-inodes:
+  en: "has run out of inodes, so its log cannot create new files"
+  zh: "的 inode 已耗尽，日志无法创建新文件"
+unfit-inodes-advice:
+  en: "Delete other programs' files from its file system, or enlarge it; do not delete anything in the data directory"
+  zh: "请删除该文件系统中其他程序的文件，或为其扩容；不要删除数据目录中的任何内容"
+unfit-files:
+  en: "has run out of file descriptors, so it turns away new clients"
+  zh: "的文件描述符已耗尽，正在拒绝新的客户端"
+unfit-files-advice:
+  en: "Stop the client that opens too many connections, or raise the limit of open files with prlimit and LimitNOFILE"
+  zh: "请停止打开过多连接的客户端，或用 prlimit 和 LimitNOFILE 调大可打开文件数"
+unfit-memory:
+  en: "has run out of memory, so it rejects sends"
+  zh: "的内存已耗尽，正在拒绝发送"
+unfit-memory-advice:
+  en: "Give the node more memory"
+  zh: "请为该节点增加内存"
+unfit-connections:
+  en: "has reached a limit on connections, so it turns away new clients"
+  zh: "的连接数已达上限，正在拒绝新的客户端"
+unfit-connections-advice:
+  en: "Stop the client that opens too many connections, or add memory or nodes"
+  zh: "请停止打开过多连接的客户端，或增加内存或节点"
+unfit-ports:
+  en: "has run out of ephemeral ports, so it cannot open connections to other nodes"
+  zh: "的临时端口已耗尽，无法连接其他节点"
+unfit-ports-advice:
+  en: "Stop the program that uses up the ports of its machine, or widen net.ipv4.ip_local_port_range"
+  zh: "请停止占用该机器端口的程序，或扩大 net.ipv4.ip_local_port_range"
 log-store-down:
   en: "{node} cannot offload segments to tiered storage: {error}"
   zh: "{node} 无法把日志段转存到分级存储：{error}"
@@ -219,8 +267,8 @@ stop-disk-full.next:
   en: "Free some space there first."
   zh: "请先在该节点上释放空间。"
 stop-too-early:
-  en: "{node} has just restarted, and clients may not know yet."
-  zh: "{node} 刚刚重启，客户端可能尚未感知。"
+  en: "{node} has just restarted or recovered, and clients may not know yet."
+  zh: "{node} 刚刚重启或恢复，客户端可能尚未感知。"
 stop-too-early.next:
   en: "Wait another {left:duration}."
   zh: "请再等待 {left:duration}。"

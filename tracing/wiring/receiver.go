@@ -14,10 +14,12 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 	"github.com/contrailmq/contrail/broker/base/sniff"
+	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/base/stops"
 	"github.com/contrailmq/contrail/broker/protocol/wrongport"
 	"github.com/contrailmq/contrail/tracing/receiver"
 )
+
 
 const (
 	// The receiver gets this share of the broker's memory, within these bounds.
@@ -47,7 +49,7 @@ func (t *Trail) StartReceiver(ctx context.Context, o Receiver, list *stops.List)
 		return fmt.Errorf("otlp.listen: %w", err)
 	}
 	addr := l.Addr()
-	l = netutil.LimitListener(l, maxOTLPConnections)
+	l = netutil.LimitListener(socket.Reserving(l, socket.Clients, nil), maxOTLPConnections)
 	if o.TLS != nil {
 		l = sniff.Listen(l, sniff.Options{TLS: o.TLS, Warnings: limitlog.New(log, "OTLP receiver: ")})
 	}

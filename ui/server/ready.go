@@ -31,6 +31,11 @@ func (s *Server) readyz(c echo.Context) error {
 	if n.Site.IsStandby() { // it must stay reachable when the primary is lost
 		return c.String(http.StatusOK, "standby\n")
 	}
+	// The checks that steer clients keep an unfit node while no other is better, because it still serves those that it has.
+	steers := external || asksFor(c, "caughtUp")
+	if n.Unfit != "" && (!steers || s.o.Cluster != nil && anotherIsFit(s.o.Cluster.Cluster())) {
+		return c.String(http.StatusServiceUnavailable, "this node cannot work properly ("+n.Unfit+"); see contrail cluster status\n")
+	}
 	for _, g := range n.Groups { // a follower is ready too, because it forwards requests to the leader
 		if g.Elsewhere { // restarting this node would neither help that group nor harm it
 			continue
@@ -57,6 +62,13 @@ func (s *Server) readyz(c echo.Context) error {
 		}
 	}
 	return c.String(http.StatusOK, "ready\n")
+}
+
+// anotherIsFit reports whether some node can take the clients of this one, which is unfit.
+func anotherIsFit(c inspect.Cluster) bool {
+	return c.Health != nil && slices.ContainsFunc(c.Health.Nodes, func(n inspect.NodeHealth) bool {
+		return n.ID != c.Node && n.Status != nil && n.Status.Unfit == "" && n.Status.Stopped == "" && n.Status.StoppingSince == 0
+	})
 }
 
 // safeToStop responds with success if this node can stop now. Unlike the other checks, it depends on the other nodes, so
@@ -122,7 +134,7 @@ func betterConnected(groups []inspect.BrokerGroup, cluster func() inspect.Cluste
 		return ""
 	}
 	for _, n := range health.Nodes {
-		if s := n.Status; s != nil && s.Stopped == "" && s.ExternalLeaders > known && n.ReportedAt > lostAt+leaderNewsDelay.Milliseconds() {
+		if s := n.Status; s != nil && s.Stopped == "" && s.Unfit == "" && s.ExternalLeaders > known && n.ReportedAt > lostAt+leaderNewsDelay.Milliseconds() {
 			return n.Name
 		}
 	}

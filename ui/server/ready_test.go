@@ -50,3 +50,23 @@ func TestReplicaUnderRepairHasNotCaughtUp(t *testing.T) {
 		}
 	}
 }
+
+// Without another node that is fit, only monitoring hears of the problem, so that the node keeps the clients that it has.
+func TestUnfitNodeIsNotReady(t *testing.T) {
+	c := newConsole(t, nil)
+	c.broker.mu.Lock()
+	c.broker.node.Unfit = inspect.UnfitFiles
+	c.broker.mu.Unlock()
+	for query, want := range map[string]int{"": 503, "caughtUp": 200} {
+		if w := c.get(t, "/readyz?"+query); w.Code != want {
+			t.Errorf("%q: %d %s", query, w.Code, w.Body)
+		}
+	}
+	for other, want := range map[*inspect.NodeStatus]bool{{}: true, nil: false, {Unfit: inspect.UnfitFiles}: false,
+		{Stopped: "disk error"}: false, {StoppingSince: 1}: false} {
+		nodes := []inspect.NodeHealth{{ID: 1, Status: &inspect.NodeStatus{}}, {ID: 2, Status: other}}
+		if got := anotherIsFit(inspect.Cluster{Node: 1, Health: &inspect.ClusterHealth{Nodes: nodes}}); got != want {
+			t.Errorf("beside %+v: %t", other, got)
+		}
+	}
+}

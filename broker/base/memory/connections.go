@@ -20,3 +20,13 @@ func (l *Limits) AdmitConnection(from netip.Addr, isNode func(netip.Addr) bool) 
 func (l *Limits) AdmitExternal() bool {
 	return l.Connections.admitUpTo(l.Connections.Limit() * externalPercent / 100)
 }
+
+// RejectsConnections reports whether new clients are being turned away, or will be after a few more. With external, those of the
+// external ports count too. Unlike the methods above, it records no rejection.
+func (l *Limits) RejectsConnections(external bool) bool {
+	limit := l.Connections.Limit()
+	if external {
+		limit = limit * externalPercent / 100
+	}
+	return l.Connections.Used() > limit*98/100
+}

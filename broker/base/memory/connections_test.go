@@ -12,6 +12,9 @@ func TestConnectionsAreAdmittedByOrigin(t *testing.T) {
 		l := NewLimits(1 << 30)
 		l.Connections.Add(int(l.Connections.Limit() * percent / 100))
 		got := admitted{l.AdmitExternal(), l.AdmitConnection(client, netip.Addr.IsLoopback), l.AdmitConnection(node, netip.Addr.IsLoopback)}
+		if l.RejectsConnections(true) == want.external || l.RejectsConnections(false) == want.internal {
+			t.Errorf("%d%% full: RejectsConnections disagrees with %+v", percent, want)
+		}
 		if got != want || (l.Connections.Reached() == 0) != want.external {
 			t.Errorf("%d%% full: got %+v and %d rejections, want %+v", percent, got, l.Connections.Reached(), want)
 		}

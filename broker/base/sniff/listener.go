@@ -19,7 +19,6 @@ const (
 	MaxPending = 1000 // beyond this, the oldest connection in its handshake is closed
 
 	handshakeTimeout = 10 * time.Second
-	acceptPause      = 50 * time.Millisecond
 	warnInterval     = 5 * time.Second // between warnings of the same kind
 )
 
@@ -69,9 +68,10 @@ func (s *Listener) accept() {
 			select {
 			case <-s.ended:
 				return
-			case <-time.After(acceptPause): // for example, out of file descriptors
-				s.o.Warnings.Warn("accept", warnInterval, "accept failed", "err", err)
+			default:
 			}
+			s.o.Warnings.Warn("accept", warnInterval, "accept failed", "err", err)
+			socket.PauseAfter(err)
 			continue
 		}
 		if n := s.conns.Add(1); n > MaxConns {
@@ -86,6 +86,9 @@ func (s *Listener) accept() {
 		go s.admit(c)
 	}
 }
+
+// Full reports whether the listener is at or just below its limit of connections.
+func (s *Listener) Full() bool { return s.conns.Load() >= MaxConns*99/100 }
 
 // addPending tracks a connection that is in its handshake, and closes the oldest such connection if
 // there are too many.

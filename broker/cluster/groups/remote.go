@@ -18,7 +18,7 @@ import (
 // A cluster may have more nodes than a broker group has replicas, and raft messages reach only the replicas. A node
 // without a replica learns the leader from the reports that all nodes exchange every second, and copies the
 // topic and consumer group settings from that leader. That is enough to route clients and forward their requests.
-// reads.go reads everything else from the replicas.
+// reads.go reads everything else from the replicas. A node whose replica has halted, as on a failed disk, does the same.
 
 const (
 	leaderReportTTL = 5 * inspect.ReportInterval // how long a leader's report remains valid
@@ -63,7 +63,8 @@ func (s *Set) Led() (led []inspect.LedGroup) {
 }
 
 // Remote returns the leader's last report about b's group. The boolean is true if that report shows that this
-// node holds no replica of the group. The result's Leader is 0 if the report is stale.
+// node holds no replica of the group, or if the report is current and this node's replica has halted. The result's Leader
+// is 0 if the report is stale.
 func (s *Set) Remote(b *Replica) (inspect.LedGroup, bool) {
 	s.leaders.mu.RLock()
 	r, ok := s.leaders.byGroup[b.Name]
@@ -73,16 +74,19 @@ func (s *Set) Remote(b *Replica) (inspect.LedGroup, bool) {
 	if b.Svc.Leads() || b.Svc.Leader() != 0 && b.Svc.Term() > r.Term {
 		return inspect.LedGroup{}, false
 	}
-	if time.Since(r.at) > leaderReportTTL {
+	stale := time.Since(r.at) > leaderReportTTL
+	if stale {
 		r.Leader, r.NoLeaderSince = 0, r.at.UnixMilli()
 	}
-	return r.LedGroup, ok && !r.HasReplicaOn(s.Self)
+	st := b.Svc.Shard().Status()
+	replaced := st.Halted && !stale && r.Term >= st.Term
+	return r.LedGroup, ok && (replaced || !r.HasReplicaOn(s.Self))
 }
 
 // State returns the leader and the replicas of b's group, whether or not this node holds one of them.
 func (s *Set) State(b *Replica) inspect.BrokerGroup {
 	if g, ok := s.Remote(b); ok {
-		g.Elsewhere = true
+		g.Elsewhere = !g.HasReplicaOn(s.Self)
 		return g.BrokerGroup
 	}
 	return b.Svc.Inspect.BrokerGroup()

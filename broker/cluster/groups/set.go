@@ -37,6 +37,7 @@ type Set struct {
 	list    atomic.Pointer[[]*Replica] // copy on write
 	removed []*Replica                 // their logs stay open until the node stops; guarded by mu
 	leaders leaderReports
+	fitness atomic.Pointer[fitness]   // nil until this node is first unfit
 	metaLed atomic.Pointer[time.Time] // when the meta group last had a leader
 	offered sync.Map                  // name → servedRead; see Offer
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
+
 const (
 	drainInterval   = 200 * time.Millisecond
 	transferTimeout = 3 * time.Second // how long a stopping node waits for leadership transfers
@@ -38,9 +39,12 @@ func (m *Member) Serving(restart bool) {
 // Stopping reports whether the node has been told to stop.
 func (m *Member) Stopping() bool { return m.stopping.Load() != 0 }
 
-// DescribeLife adds to the node's status whether it has just started or is stopping.
+// DescribeLife adds to the node's status whether it has just started or recovered, or is stopping.
 func (m *Member) DescribeLife(s *inspect.NodeStatus) {
 	s.StoppingSince, s.SettlesIn = m.stopping.Load(), max(0, time.Until(m.settles).Milliseconds())
+	if m.Groups.Net != nil && m.Groups.Unfit() == "" { // an unfit node has been out of the routes
+		s.SettlesIn = max(s.SettlesIn, time.Until(m.Groups.LastUnfit().Add(plan.RouteRefresh)).Milliseconds())
+	}
 }
 
 func (m *Member) markRouted() { m.routed.Store(new(time.Now())) }

@@ -40,7 +40,7 @@ func (c *Broker) InspectNode() inspect.Node {
 		if led, ok := c.Groups.Remote(b); ok {
 			one.Groups[0] = inspect.BrokerGroup{Name: b.Name, Member: one.Groups[0].Member, Term: led.Term,
 				Leader: led.Leader, CommitIndex: led.CommitIndex, Members: slices.Clone(led.Members),
-				NoLeaderSince: led.NoLeaderSince, Elsewhere: true}
+				NoLeaderSince: led.NoLeaderSince, Elsewhere: !led.HasReplicaOn(c.Groups.Self), Stopped: one.Stopped}
 		}
 		one.Groups[0].Retired = b.Svc.Members.Retired.Load()
 		if i == 0 {
@@ -52,7 +52,7 @@ func (c *Broker) InspectNode() inspect.Node {
 	if external := c.External(); external != nil {
 		n.Connections += int(external.Conns.Load())
 	}
-	n.GRPC, n.Site = c.GRPC, c.Groups.Site.Status()
+	n.GRPC, n.Site, n.Unfit = c.GRPC, c.Groups.Site.Status(), c.Groups.Unfit()
 	for i := range n.Groups {
 		g := &n.Groups[i]
 		for j := range g.Members {

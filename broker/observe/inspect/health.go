@@ -61,6 +61,9 @@ type NodeStatus struct {
 	DiskFree  int64 `json:"diskFreeBytes"`  // free space on it in bytes
 	LogBytes  int64 `json:"logBytes"`       // size of its replicas' logs on the local disk in bytes
 	LogSince  int64 `json:"logSince"`       // start of the oldest retained segment, Unix ms; 0 if unknown
+	// Why the node runs but cannot work properly: log-failed, disk, stuck, inodes, files, memory, connections or ports. It then leads
+	// only if no other node can. Absent if it can work.
+	Unfit string `json:"unfit,omitempty"`
 	// Why a replica on the node has stopped; absent if none has.
 	Stopped      string        `json:"stopped,omitempty"`
 	StoreFailure string        `json:"storeFailure,omitempty"` // why segments cannot be offloaded to log.store
@@ -89,7 +92,7 @@ type NodeStatus struct {
 	ExternalLeaders int `json:"externalLeaders,omitempty"`
 	// When the node was told to stop and began to move its clients away, Unix ms; absent if it was not.
 	StoppingSince int64 `json:"stoppingSince,omitempty"`
-	// How much longer clients may need to learn that the node is back after a restart, in ms; absent if they know.
+	// How much longer clients may need to learn that the node is back after a restart or after it was unfit, in ms; absent if they know.
 	SettlesIn int64 `json:"settlesInMillis,omitempty"`
 }
 

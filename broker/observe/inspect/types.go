@@ -4,6 +4,18 @@ import (
 	"slices"
 )
 
+// Values of Node.Unfit.
+const (
+	UnfitLogFailed   = "log-failed" // see Node.Stopped
+	UnfitDisk        = "disk"       // the data directory cannot be written
+	UnfitStuck       = "stuck"      // a replica hangs, usually on its disk
+	UnfitInodes      = "inodes"
+	UnfitFiles       = "files" // file descriptors
+	UnfitMemory      = "memory"
+	UnfitConnections = "connections"
+	UnfitPorts       = "ports" // ephemeral ones
+)
+
 // Node describes one Contrail process. Its raft fields refer to the node's first broker group.
 type Node struct {
 	Cluster      string   `json:"cluster"`          // cluster name
@@ -38,6 +50,9 @@ type Node struct {
 	BytesIn     int64   `json:"bytesInTotal"`     // bytes stored since the process started
 	BytesOut    int64   `json:"bytesOutTotal"`    // bytes delivered since the process started
 	Connections int     `json:"connections"`      // number of open client connections
+	// Why the node runs but cannot work properly: log-failed, disk, stuck, inodes, files, memory, connections or ports. It then leads
+	// only if no other node can. Absent if it can work.
+	Unfit string `json:"unfit,omitempty"`
 	// Why writes are rejected; absent if they are accepted.
 	Stopped      string `json:"stopped,omitempty"`
 	StoreFailure string `json:"storeFailure,omitempty"` // why segments cannot be offloaded to log.store
@@ -77,7 +92,7 @@ type BrokerGroup struct {
 	Retired bool `json:"retired,omitempty"`
 	// Whether this node's replica had a damaged log, and does not vote until it has copied the log again.
 	Repairing bool `json:"repairing,omitempty"`
-	// Why this node's replica leads only if no other can: repairing, messages-missing, clock-differs or log-shorter.
+	// Why this node's replica leads only if no other can: repairing, messages-missing, clock-differs, log-shorter or node-unfit.
 	Unfit string `json:"unfit,omitempty"`
 }
 

@@ -1,6 +1,10 @@
 package metrics
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+)
 
 // processors lists RocketMQ's thread pools. Contrail has none, and reports their watermarks as 0 so
 // that existing alerts stay quiet.
@@ -50,6 +54,8 @@ func (s *scrape) log() {
 			"processor", p)
 	}
 	s.emitOwn("stopped", "1 if the broker rejects writes because its log failed.", gauge, boolValue(n.Stopped != ""))
+	s.emitOwn("unfit", "1 if the node has run out of a resource or cannot use its disk, unless its log has failed.", gauge,
+		boolValue(n.Unfit != "" && n.Unfit != inspect.UnfitLogFailed))
 	s.emitOwn("log_store_failing", "1 if old segments cannot be offloaded to log.store.", gauge,
 		boolValue(n.StoreFailure != ""))
 	s.emitOwn("log_messages_missing", "1 if a file of long-kept messages or dead letters is damaged or missing.", gauge,

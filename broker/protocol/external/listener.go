@@ -15,6 +15,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 	"github.com/contrailmq/contrail/broker/base/sniff"
+	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
 // A Protocol describes how the connections of one protocol are served.
@@ -58,7 +59,7 @@ func Listen(o Options) (*Port, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Port{done: make(chan struct{}), listener: sniff.Listen(l, sniff.Options{
+	p := &Port{done: make(chan struct{}), listener: sniff.Listen(socket.Reserving(l, socket.Clients, nil), sniff.Options{
 		TLS: o.TLS, Preamble: o.readProxyHeader, Check: o.checkTLS, Finish: o.identify,
 		Warnings: limitlog.New(o.Log, "external listener: "),
 	})}

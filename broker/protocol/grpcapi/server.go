@@ -30,6 +30,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 	"github.com/contrailmq/contrail/broker/base/sniff"
+	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/h2"
@@ -229,6 +230,7 @@ func Start(o Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("gRPC: %w", err)
 	}
+	l = socket.Reserving(l, socket.Clients, o.Nodes)
 	s.calls, s.listener = h2.New(serving), newSniffer(l, o.TLS, o.TLSOnly, o.Guide, o.Log)
 	s.clients.by, s.peers.tls = map[clientKey]*client{}, o.peerTLS()
 	s.renewals.init()
@@ -251,6 +253,9 @@ func Start(o Options) (*Server, error) {
 
 // Addr returns the address that the server listens on.
 func (s *Server) Addr() net.Addr { return s.listener.Addr() }
+
+// Full reports whether the port is at or just below its limit of connections.
+func (s *Server) Full() bool { return s.listener.Full() }
 
 // Serve takes over a connection from an external.Port.
 func (s *Server) Serve(c net.Conn) { s.calls.ServeConn(c) }

@@ -87,6 +87,9 @@ type Stats struct {
 	Clients, Forwarded atomic.Int64
 }
 
+// Full reports whether the server is at or just below its limit of connections.
+func (s *Stats) Full() bool { return s.Conns.Load() >= MaxConns*99/100 }
+
 // A Server serves one port.
 type Server struct {
 	opts       Options
@@ -227,14 +230,18 @@ func (s *Server) quiet() bool {
 
 func (s *Server) accept(l net.Listener) {
 	defer s.wg.Done()
+	l = socket.Reserving(l, socket.Clients, s.opts.Nodes)
 	for {
 		nc, err := l.Accept()
 		if err != nil {
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
+			if errors.Is(err, socket.ErrNoDescriptors) {
+				s.stats.Refused.Add(1)
+			}
 			s.warn("accept failed", "err", err)
-			time.Sleep(50 * time.Millisecond) // probably out of file descriptors; wait for some to be freed
+			socket.PauseAfter(err)
 			continue
 		}
 		s.Serve(nc)

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
 const (
@@ -98,7 +100,8 @@ func (b *prefixedConn) Read(p []byte) (int, error) {
 }
 
 // Dial connects to addr, using TLS if config is not nil.
-func Dial(addr string, timeout time.Duration, config *tls.Config) (net.Conn, error) {
+func Dial(addr string, timeout time.Duration, config *tls.Config) (_ net.Conn, err error) {
+	defer func() { socket.NoteDial(err) }()
 	d := &net.Dialer{Timeout: timeout}
 	if config == nil {
 		return d.Dial("tcp", addr)

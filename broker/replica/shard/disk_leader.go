@@ -50,7 +50,7 @@ func (s *membership) reportDiskSpace() {
 	}
 	if lead := s.node.Lead(); lead != 0 && lead != s.opts.ID {
 		body := []byte{0}
-		if s.hasSpaceToLead() {
+		if s.hasSpaceToLead() && !s.reporting.unfitUnknownTo(lead) { // a full disk is what such a leader understands
 			body[0] = 1
 		}
 		s.opts.PeerMessage(lead, PeerDiskSpace, body)
@@ -105,12 +105,14 @@ func (s *membership) transferIfFull() {
 		return
 	}
 	st := Status{ID: s.opts.ID, Leads: true, Commit: s.node.Commit(), Peers: s.peers}
-	for _, p := range s.peers {
-		if r.reports[p.ID].hasSpace && st.CanLead(p.ID) {
-			r.sinceTransfer = 0
-			s.event(journal.LeaderDiskFull, "replica", p.ID)
-			s.node.Transfer(p.ID)
-			return
+	for _, mayLead := range []func(uint64) bool{st.CanLead, st.canLeadOnUnfitNode} {
+		for _, p := range s.peers {
+			if r.reports[p.ID].hasSpace && mayLead(p.ID) {
+				r.sinceTransfer = 0
+				s.event(journal.LeaderDiskFull, "replica", p.ID)
+				s.node.Transfer(p.ID)
+				return
+			}
 		}
 	}
 }
@@ -148,7 +150,7 @@ func (s *membership) publishBlocked() {
 	st := s.Status()
 	st.Admits = reserve.Nothing
 	if !s.alone() {
-		st.Lead, st.Leads, st.Peers, st.NoLeaderSince = 0, false, nil, s.noLeaderSince(0)
+		st = st.halted(s.opts.Now().UnixMilli())
 	}
 	s.publish(st, st.Lead != s.published.Lead)
 }

@@ -74,6 +74,7 @@ type Status struct {
 	Repairing     bool          // the log was damaged, and the replica does not vote until it has been copied again
 	Outdated      bool          // with Repairing: the log was intact and made room for its replacement, and the replica votes
 	Unfit         string        // why this replica leads only if no other can, or ""
+	Halted        bool          // the replica takes no part in its group, and knows no leader; see halt.go
 	Admits        reserve.Class // the first class of work that the leader and a majority have disk space for
 }
 
@@ -145,7 +146,11 @@ func (s *raftState) Leads() bool { return s.Status().Leads }
 func (s *membership) publishStatus() {
 	_, term := s.node.Leader()
 	lead, leads := s.node.Lead(), s.leaderTerm != 0 && s.Failed() == nil
-	changed := lead != s.published.Lead || term != s.published.Term || leads != s.published.Leads
+	halted := s.Failed() != nil && !s.alone()
+	if halted {
+		lead = 0
+	}
+	changed := halted != s.published.Halted || lead != s.published.Lead || term != s.published.Term || leads != s.published.Leads
 	if !changed && !s.statusStale {
 		return
 	}
@@ -156,6 +161,9 @@ func (s *membership) publishStatus() {
 		Members: s.members(), Peers: s.peers,
 		NoLeaderSince: s.noLeaderSince(lead), Repairing: s.catchUp != nil, Unfit: s.reporting.unfit, Micros: s.logNow(),
 		Admits: s.disk.group, Outdated: s.catchUp.outdated(),
+	}
+	if halted {
+		st = st.halted(s.opts.Now().UnixMilli())
 	}
 	s.publish(st, changed)
 }

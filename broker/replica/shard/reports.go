@@ -3,6 +3,7 @@ package shard
 import (
 	"encoding/json"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -27,6 +28,8 @@ const (
 	UnfitDamaged    = "messages-missing" // a file of retained messages is damaged or missing
 	UnfitClock      = "clock-differs"
 	UnfitIncomplete = "log-shorter" // it has deleted messages on its own that a majority still has
+	// UnfitNode is the mildest reason: the replica is sound, but its node cannot work properly; see Shard.SetNodeUnfit.
+	UnfitNode = "node-unfit"
 )
 
 // report is the body of a PeerReport message.
@@ -38,6 +41,8 @@ type report struct {
 	Applied uint64        `json:"applied"`
 	Unfit   string        `json:"unfit,omitempty"`
 	Lacks   int64         `json:"lacks,omitempty"` // see keeper.unloggedDeletions
+	// NodeUnfit is nil from earlier releases. It is not a value of Unfit, because they take an unknown one for lost messages.
+	NodeUnfit *bool `json:"nodeUnfit"`
 
 	ticks  int   // age of the report
 	origin int64 // the sender's clock when this replica started, in Unix milliseconds
@@ -61,7 +66,8 @@ type reporting struct {
 	deletesUnlogged func() bool
 	peers           func() []Peer
 
-	unfit       string // why this replica should not lead
+	nodeUnfit   atomic.Bool // any goroutine may set it
+	unfit       string      // why this replica should not lead
 	ticks       int
 	leaderTicks int // ticks since this replica became the leader
 }
@@ -75,7 +81,7 @@ func (s *reporting) exchangeReports(now time.Time) {
 	}
 	s.clock.agree(s.opts.Now())
 	before := s.unfit
-	if s.unfit = s.whyUnfit(s.opts.Now()); s.unfit != before && s.unfit != "" && s.unfit != UnfitRepairing {
+	if s.unfit = s.whyUnfit(s.opts.Now()); s.unfit != before && s.unfit != "" && s.unfit != UnfitRepairing && s.unfit != UnfitNode {
 		s.opts.Log.Warn("this replica leads only if no other can", "reason", s.unfit)
 	}
 	s.ticks++
@@ -87,8 +93,12 @@ func (s *reporting) exchangeReports(now time.Time) {
 }
 
 func (s *reporting) renewReport(now time.Time) {
-	s.reports[s.id] = &report{Clock: s.opts.Now().UnixMilli(), Vote: s.voter.ownVote(now), Applied: s.applied(),
-		First: s.log.FirstPos(), Admits: s.admits(), Unfit: s.unfit, Lacks: s.keeper.unloggedDeletions()}
+	r := &report{Clock: s.opts.Now().UnixMilli(), Vote: s.voter.ownVote(now), Applied: s.applied(),
+		First: s.log.FirstPos(), Admits: s.admits(), Lacks: s.keeper.unloggedDeletions(), NodeUnfit: new(s.unfit == UnfitNode)}
+	if s.unfit != UnfitNode {
+		r.Unfit = s.unfit
+	}
+	s.reports[s.id] = r
 }
 
 func (s *reporting) sendReport(to ...uint64) {
@@ -96,7 +106,7 @@ func (s *reporting) sendReport(to ...uint64) {
 	if s.opts.PeerMessage == nil || s.opts.Mirror || own == nil {
 		return
 	}
-	body, _ := json.Marshal(own) // it has only numbers and strings
+	body, _ := json.Marshal(own) // it has only plain values
 	for _, id := range to {
 		if id != s.id {
 			s.opts.PeerMessage(id, PeerReport, body)
@@ -126,8 +136,26 @@ func (s *reporting) whyUnfit(now time.Time) string {
 		return UnfitClock
 	case s.incomplete():
 		return UnfitIncomplete
+	case s.nodeUnfit.Load():
+		return UnfitNode
 	}
 	return ""
+}
+
+// SetNodeUnfit sets whether this replica's node cannot work properly, for example for lack of file descriptors. The replica then
+// leads only if no other can. It is safe for concurrent use.
+func (s *Shard) SetNodeUnfit(unfit bool) { s.reporting.nodeUnfit.Store(unfit) }
+
+// unfitUnknownTo reports whether this replica's node is unfit, and another replica runs a release that ignores that.
+func (s *reporting) unfitUnknownTo(id uint64) bool {
+	r := s.reports[id]
+	return s.unfit == UnfitNode && (r == nil || r.NodeUnfit == nil)
+}
+
+// canLeadOnUnfitNode reports whether only its unfit node keeps a replica from Status.CanLead.
+func (st *Status) canLeadOnUnfitNode(id uint64) bool {
+	p, _ := st.Peer(id)
+	return st.Leads && id != st.ID && !p.Learner && !p.Full && p.Unfit == UnfitNode && p.CaughtUp(st.Commit)
 }
 
 // incomplete reports whether this replica has deleted messages without a log entry, which another one still has and a
@@ -152,6 +180,14 @@ func (s *reporting) successor() uint64 {
 			return p.ID
 		}
 	}
+	if s.unfit == UnfitNode { // the others are no better
+		return 0
+	}
+	for _, p := range st.Peers {
+		if st.canLeadOnUnfitNode(p.ID) {
+			return p.ID
+		}
+	}
 	for _, p := range st.Peers { // little disk space is better than missing messages
 		if s.unfit != UnfitClock && p.ID != s.id && !p.Learner && p.Unfit == "" && p.CaughtUp(st.Commit) {
 			return p.ID
@@ -162,6 +198,9 @@ func (s *reporting) successor() uint64 {
 
 func (s *reporting) transferIfUnfit() {
 	if s.leaderTerm == 0 || s.unfit == "" || s.node.Transferring() {
+		return
+	}
+	if s.unfit == UnfitNode && s.leaderTicks < successorTicks { // it does not know yet whose disk is full
 		return
 	}
 	if to := s.successor(); to != 0 {

@@ -194,6 +194,8 @@ type Shard struct {
 	nextRef  atomic.Uint32
 	counters Counters
 	digester digester
+
+	stuck stuckWatch
 }
 
 // Counters holds the shard's totals since startup.

@@ -76,7 +76,7 @@ func (s *copySpace) admit(f *fetch) (fits bool, err error) {
 // othersHold reports whether the group can do without this replica's files: the leader has all messages, and the other voters
 // that are up and have an entry are a majority, or all there are.
 func (st *Status) othersHold(index uint64) bool {
-	if leader, ok := st.Peer(st.Lead); !ok || leader.Unfit != "" && leader.Unfit != UnfitClock {
+	if leader, ok := st.Peer(st.Lead); !ok || leader.Unfit != "" && leader.Unfit != UnfitClock && leader.Unfit != UnfitNode {
 		return false
 	}
 	others, holders, voters := 0, 0, 0

@@ -31,10 +31,14 @@ func (s *tally) own() *report { return s.reports[s.self] }
 
 // unfitPeer returns why a replica has said that it should not lead, or "".
 func (s *tally) unfitPeer(id uint64) string {
-	if last := s.reports[id]; last != nil {
+	switch last := s.reports[id]; {
+	case last == nil:
+		return ""
+	case last.NodeUnfit != nil && *last.NodeUnfit:
+		return UnfitNode
+	default:
 		return last.Unfit
 	}
-	return ""
 }
 
 // majority returns the highest value that the reports of a majority reach. It is 0 if too few voters have reported.

@@ -11,14 +11,15 @@ import (
 
 func (t *Transport) accept() {
 	defer t.wg.Done()
+	l := socket.Reserving(t.listener, socket.Operators, nil)
 	for {
-		conn, err := t.listener.Accept()
+		conn, err := l.Accept()
 		if err != nil {
 			if errors.Is(err, net.ErrClosed) || t.ctx.Err() != nil {
 				return
 			}
 			t.limited.Warn("accept", brokenEvery, "accept failed", "err", err)
-			time.Sleep(50 * time.Millisecond) // probably out of file descriptors; wait for some to be closed
+			socket.PauseAfter(err)
 			continue
 		}
 		t.admit(conn)

@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/contrailmq/contrail/broker/base/sniff"
+	sockets "github.com/contrailmq/contrail/broker/base/socket"
 )
 
 var (
@@ -29,6 +30,7 @@ func (t *Transport) dial(ctx context.Context, addr string) (conn, socket net.Con
 	defer cancel()
 	d := net.Dialer{KeepAliveConfig: keepAlive}
 	socket, err = d.DialContext(ctx, "tcp", addr)
+	sockets.NoteDial(err)
 	if err != nil || t.tls == nil {
 		return socket, socket, err
 	}
@@ -44,6 +46,7 @@ func (t *Transport) dial(ctx context.Context, addr string) (conn, socket net.Con
 		return nil, nil, errPeerHasNoTLS
 	}
 	socket, err = d.DialContext(ctx, "tcp", addr)
+	sockets.NoteDial(err)
 	return socket, socket, err
 }
 

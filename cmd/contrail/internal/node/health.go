@@ -6,10 +6,13 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/health"
+	"github.com/contrailmq/contrail/broker/cluster/fitness"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
+
+
 
 // retentionGrace is how long after its start a node does not report that retention is paused. Every start pauses it
 // briefly.
@@ -34,7 +37,7 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 	}
 	in := n.view.InspectNode()
 	s := &inspect.NodeStatus{StartedAt: in.StartedAt, DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
-		LogBytes: in.LogBytes, LogSince: in.LogSince, Stopped: in.Stopped, StoreFailure: in.StoreFailure,
+		LogBytes: in.LogBytes, LogSince: in.LogSince, Stopped: in.Stopped, Unfit: in.Unfit, StoreFailure: in.StoreFailure,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly, DeletionWait: in.DeletionWait,
 		Certificates: n.certs.Status(), Backups: n.backups.Last(), Retention: n.retention.Status(), Keys: n.keys.Status()}
 	n.member.DescribeLife(s)
@@ -97,3 +100,13 @@ func (n *node) Flow() inspect.NodeFlow { return n.reports.Own() }
 
 // BackupEnded implements remoting.Cluster.
 func (n *node) BackupEnded(report inspect.Backups) error { return n.backups.Update(report) }
+
+// watchFitness starts to check whether this node can work.
+func (n *node) watchFitness() {
+	portFull := func() bool {
+		external := n.externalStats()
+		return n.names != nil && n.names.Stats().Full() || n.grpc != nil && n.grpc.Full() || external != nil && external.Full()
+	}
+	n.stops.AddFunc(fitness.Watch(fitness.Options{Groups: &n.groups, Memory: n.memory, External: n.conf.External.Listen != "",
+		PortFull: portFull, Stopping: n.member.Stopping}))
+}

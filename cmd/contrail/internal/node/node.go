@@ -184,6 +184,7 @@ func (n *node) start(ctx context.Context) error {
 			return err
 		}
 		n.startSite()
+		n.watchFitness()
 	}
 	n.stops.Go(ctx, func(ctx context.Context) { n.missing.Run(ctx, n.conf.Is(config.RoleConsole)) })
 	if n.conf.Is(config.RoleConsole) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 	"github.com/contrailmq/contrail/broker/base/sniff"
+	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/external"
@@ -91,7 +92,7 @@ func (n *node) listenConsole() (l net.Listener, scheme string, err error) {
 		}
 		return nil
 	}
-	return sniff.Listen(l, o), scheme, nil
+	return sniff.Listen(socket.Reserving(l, socket.Operators, nil), o), scheme, nil
 }
 
 // loadCertificates loads the configured certificates. If the client ports have none, it generates one: most RocketMQ 5

@@ -65,6 +65,23 @@ func (v *View) stopping(id uint64) bool {
 	})
 }
 
+// unfit returns why a node cannot work, or "".
+func (v *View) unfit(id uint64) string {
+	if v.Health == nil {
+		return ""
+	}
+	for _, n := range v.Health.Nodes {
+		switch {
+		case n.ID != id || n.Status == nil:
+		case n.Status.Stopped != "": // earlier releases report only this
+			return inspect.UnfitLogFailed
+		default:
+			return n.Status.Unfit
+		}
+	}
+	return ""
+}
+
 // oneLine keeps an error message from breaking a table.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 

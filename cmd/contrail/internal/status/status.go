@@ -127,6 +127,8 @@ func (v *View) state(n *inspect.ClusterNode) string {
 	}
 	leaderless := v.leaderlessGroups(n.ID)
 	switch {
+	case v.unfit(n.ID) != "": // a replica that has stopped is inactive, but its node can be reached
+		parts = append(parts, "unfit ("+v.unfit(n.ID)+")")
 	case v.unreachable(n):
 		parts = append(parts, "unreachable")
 	case v.stopping(n.ID):
