@@ -172,7 +172,7 @@ func (a *assessment) checkNode(n *inspect.NodeHealth) {
 	own := a.ofNode(engine.Node{DiskTotal: s.DiskTotal, DiskFree: s.DiskFree, Stopped: s.Stopped, Unfit: s.Unfit, StoreFailure: s.StoreFailure,
 		MissingMessages: s.MissingMessages, DeletedEarly: s.DeletedEarly})
 	a.apply("log-failed", own, n.ID, "", "error", s.Stopped)
-	a.apply("node-unfit", own, n.ID, "", "cause", s.Unfit, "problem", "unfit-"+s.Unfit, "advice", "unfit-"+s.Unfit+"-advice")
+	a.apply("node-unfit", own, n.ID, "", "cause", s.Unfit, "fault", "unfit-"+s.Unfit, "advice", "unfit-"+s.Unfit+"-advice")
 	a.apply("log-store-down", own, n.ID, "", "error", s.StoreFailure)
 	a.checkDisk(n.ID, s, own)
 	for i := range s.Certificates {

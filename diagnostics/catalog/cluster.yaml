@@ -72,8 +72,8 @@ log-failed.next:
   en: "Check the node's disk, and then restart the node."
   zh: "请检查该节点的磁盘，然后重启节点。"
 node-unfit:
-  en: "{node} {problem:phrase}. It leads only if no other node can."
-  zh: "{node} {problem:phrase}。只有其他节点都不能担任主节点时，它才会担任。"
+  en: "{node} {fault:phrase}. It leads only if no other node can."
+  zh: "{node} {fault:phrase}。只有其他节点都不能担任主节点时，它才会担任。"
 node-unfit.next:
   en: "{advice:phrase}. It returns to service by itself."
   zh: "{advice:phrase}。之后它会自动恢复服务。"

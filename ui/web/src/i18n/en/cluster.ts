@@ -35,6 +35,7 @@ export const cluster = {
   node: 'Node',
   state: 'State',
   reachable: 'reachable',
+  unfit: 'cannot work properly',
   drained: 'drained',
   lastReport: 'last heard from',
   version: 'Version',

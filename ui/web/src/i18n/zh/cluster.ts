@@ -28,6 +28,7 @@ export const cluster: typeof en = {
   node: '节点',
   state: '状态',
   reachable: '已连接',
+  unfit: '无法正常工作',
   drained: '已排空',
   lastReport: '最近上报',
   version: '版本',

@@ -49,6 +49,7 @@ export function Nodes({ cluster, health, act }: Props) {
 function State({ node }: { node: NodeHealth }) {
   const t = useT()
   if (node.status?.stopped) return <span className="bad">✕ {t.overview.replicaStopped}</span>
+  if (node.status?.unfit) return <span className="bad">✕ {t.cluster.unfit}</span>
   if (node.reachable) return t.cluster.reachable
   return (
     <>
