@@ -25,6 +25,7 @@ func (goal Stop) next(s *State) Decision {
 		g := &s.Groups[i]
 		switch t := goal.count(s, g); {
 		case !t.isVoter:
+		case g.Leader == 0 && s.status(goal.Node).Stopped != "": // only a restart brings its log, and perhaps the majority, back
 		case g.Leader == 0:
 			return hindered(inspect.Blocks, "stop-no-leader", "group", g.Name)
 		case t.voters-1 < t.majority:

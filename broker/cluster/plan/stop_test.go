@@ -24,6 +24,7 @@ func TestStopOfNode1(t *testing.T) {
 		"a spare is down":    {func(s *State) { s.Nodes[3].Reachable = false }, "", true, false},
 		"a voter is down":    {func(s *State) { s.Nodes[2].Reachable = false }, loses, false, true},
 		"both are down":      {func(s *State) { s.Nodes, s.Groups[0].Leader = s.Nodes[:1], 0 }, "stop-no-leader", false, false},
+		"all logs failed":    {func(s *State) { s.Nodes[0].Status.Stopped, s.Groups[0].Leader = "EIO", 0 }, "", true, false},
 		"under repair":       {func(s *State) { s.Nodes[2].Status.Repairing = []string{"a"} }, loses, true, true},
 		"itself in repair":   {func(s *State) { s.Nodes[0].Status.Repairing = []string{"a"} }, "", true, false},
 		"a failed log":       {func(s *State) { s.Nodes[2].Status.Stopped = "EIO" }, loses, true, true},
