@@ -25,7 +25,7 @@ func (n *node) Cluster() inspect.Cluster {
 		return c
 	}
 	c.Health = &inspect.ClusterHealth{Nodes: n.reports.Nodes(now), Site: n.site.Status()}
-	c.Health.Retention, _ = n.retention.Stored() // followRetention logs the error
+	c.Health.Retention, _ = n.retention.Stored() // retention.Manager logs the error
 	health.Assess(&c, n.alerts.Current(), now)
 	return c
 }

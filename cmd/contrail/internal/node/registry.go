@@ -30,7 +30,7 @@ func (n *node) openRegistry() error {
 	return nil
 }
 
-// meta returns this node's replica of the meta group, in the form that package cluster needs.
+// meta returns this node's replica of the meta group, in the form that package meta needs.
 func (n *node) meta() meta.Group {
 	b := n.groups.Meta()
 	return meta.Group{Svc: b.Svc, Name: b.Name, RecordEvent: b.Record, Leaderless: n.groups.MetaLeaderless,
