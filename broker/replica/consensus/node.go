@@ -33,6 +33,9 @@ type Options struct {
 	// Snapshot returns the snapshot for a member that needs entries that are no longer in the log.
 	// It may be nil.
 	Snapshot func() (*pb.Snapshot, error)
+	// Unreplayable reports that the state does not follow from the first entries, so that an empty member needs a snapshot although
+	// the log still has them. It may be nil.
+	Unreplayable func() bool
 	// Install replaces the log and the state with a snapshot, and advances the applied index to the
 	// snapshot's.
 	Install func(*pb.Snapshot) error
@@ -86,7 +89,7 @@ type Node struct {
 
 // New returns a Node that uses the open log o.Log.
 func New(o Options) (*Node, error) {
-	s := &storage{log: o.Log, conf: o.ConfState, commit: o.Applied, snapshot: o.Snapshot}
+	s := &storage{log: o.Log, conf: o.ConfState, commit: o.Applied, snapshot: o.Snapshot, unreplayable: o.Unreplayable}
 	raw, err := newRaft(&o, s)
 	if err != nil {
 		return nil, fmt.Errorf("raft member %d: %w", o.ID, err)

@@ -18,9 +18,10 @@ type storage struct {
 	commit uint64 // the checkpoint's applied index, a lower bound for the commit index
 	recent recent
 
-	failed   error // latest read error, which may be the cause of a raft panic
-	damage   error // latest read error that was corruption
-	snapshot func() (*pb.Snapshot, error)
+	failed       error // latest read error, which may be the cause of a raft panic
+	damage       error // latest read error that was corruption
+	snapshot     func() (*pb.Snapshot, error)
+	unreplayable func() bool
 }
 
 // recent caches the consecutive entries that have been appended but not yet applied.
@@ -72,6 +73,9 @@ func (s *storage) InitialState() (*pb.HardState, *pb.ConfState, error) {
 
 // Entries implements raft.Storage.
 func (s *storage) Entries(lo, hi, maxSize uint64) ([]*pb.Entry, error) {
+	if lo == 1 && s.unreplayable != nil && s.unreplayable() {
+		return nil, raft.ErrCompacted
+	}
 	var (
 		out  []*pb.Entry
 		size uint64

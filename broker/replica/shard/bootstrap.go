@@ -78,7 +78,7 @@ func (s *bootstrapper) openBootstrap() error {
 	if f.Number != 0 {
 		return nil
 	}
-	f.Number, f.InitialMembers = s.drawNumber(), s.opts.Voters
+	f.Number, f.InitialMembers = drawNumber(s.opts.Salt), s.opts.Voters
 	return s.saveBootstrap(*f)
 }
 
@@ -88,8 +88,7 @@ func (s *bootstrapper) belongs() bool {
 		s.log.HardState().Term > s.opts.Epoch.Term || s.opts.Epoch.Start.Index > 0 || s.opts.Mirror
 }
 
-func (s *bootstrapper) drawNumber() uint64 {
-	salt := s.opts.Salt
+func drawNumber(salt func() uint32) uint64 {
 	if salt == nil {
 		salt = rand.Uint32
 	}

@@ -322,9 +322,15 @@ func (s *checkpoints) startFrom(c *checkpoint) error {
 	s.node, err = consensus.New(consensus.Options{
 		ID: s.opts.ID, ConfState: s.conf, Applied: c.Applied, Log: s.log, Logger: s.opts.Log, Durable: s.opts.Durable,
 		Send: s.opts.Send, Snapshot: s.snapshots.snapshot, Install: s.snapshots.install,
-		Trails: s.opts.Durable, Bug: s.opts.Bug,
+		Unreplayable: s.wasRestored, Trails: s.opts.Durable, Bug: s.opts.Bug,
 	})
 	return err
+}
+
+// wasRestored reports whether a log that starts at entry 1 comes from a backup; see loadCheckpoint.
+func (s *checkpoints) wasRestored() bool {
+	c := s.newest.Load()
+	return c != nil && c.Applied > 0 && s.log.Segments()[0].Seq > 1
 }
 
 // restoreAll restores the state from c and from the sidecars of the segments that it covers.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -252,7 +251,7 @@ func (m *restorer) startNewGroup(end End) error {
 	if err != nil {
 		return err
 	}
-	f := &bootstrapState{Number: rand.Uint64() | 1, InitialMembers: m.Members, Restored: point,
+	f := &bootstrapState{Number: drawNumber(m.opts.Salt), InitialMembers: m.Members, Restored: point,
 		Bootstrapped: len(m.Members) < 2}
 	return errors.Join(vfs.WriteFileAtomic(m.opts.FS, name, b),
 		statefile.WriteTwice(m.opts.FS, filepath.Join(m.opts.Dir, bootstrapFile), f))
