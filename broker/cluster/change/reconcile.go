@@ -2,6 +2,7 @@ package change
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/replica/topology"
+	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
@@ -131,6 +133,9 @@ func (e *Executor) open(ctx context.Context, name string) error {
 		e.store.Failed.Delete(name)
 		record(e.meta(), event(name, inspect.Running, 0, journal.ReplicaStarted, "node", e.Layout.Name))
 		return nil
+	}
+	if rejected, ok := errors.AsType[*service.Error](err); ok && rejected.Code == service.CodeServiceNotAvailable {
+		return err // it is still starting, as after a restore, until the meta group can store its address
 	}
 	if old, _ := e.store.Failed.Swap(name, err.Error()); old != err.Error() {
 		e.Log.Error("cannot start the replica of an added broker group; will retry", "broker", name, "err", err)

@@ -44,7 +44,7 @@ func finish(p inspect.ChangeProgress) Decision {
 func Progress(s *State) []inspect.ChangeProgress {
 	p, all := s.Topology, []inspect.ChangeProgress{}
 	for _, g := range p.Groups {
-		if s.Failed[g.Name] != "" || !g.Done {
+		if !g.Done || s.group(g.Name) == nil { // a backup relies on this to learn of a group that it cannot see
 			all = append(all, s.additionProgress(g))
 		}
 	}

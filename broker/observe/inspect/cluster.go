@@ -15,6 +15,16 @@ type Cluster struct {
 	Health *ClusterHealth `json:"health,omitempty"`
 }
 
+// UnopenedGroup returns an added broker group that is missing from c.Groups, because the responding node has not opened it.
+func (c *Cluster) UnopenedGroup() (name string, found bool) {
+	for _, change := range c.Changes {
+		if change.Kind == AddGroup && !slices.ContainsFunc(c.Groups, func(g BrokerGroup) bool { return g.Name == change.Subject }) {
+			return change.Subject, true
+		}
+	}
+	return "", false
+}
+
 // ClusterNode is one node in the cluster topology.
 type ClusterNode struct {
 	ID         uint64   `json:"id"`         // node ID

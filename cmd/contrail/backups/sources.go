@@ -23,6 +23,10 @@ func sources(a *admin.Client) ([]backup.Source, *trailSource, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	if name, found := c.UnopenedGroup(); found {
+		return nil, nil, fmt.Errorf("the node at --broker %s has not opened broker group %s, which the backup would lack: try again, or use another node",
+			a.Addr, name)
+	}
 	t, nodes := &trailSource{}, map[uint64]bool{}
 	known := []string{a.Addr}
 	var out []backup.Source
