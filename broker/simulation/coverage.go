@@ -117,6 +117,37 @@ const (
 	LateThaws      // delayed cancellations that a leader rejected
 	StrayDecisions // decisions with the position of another transaction
 
+	Drains           // servers drained for maintenance
+	SafeStops        // servers restarted because the planner called that safe
+	Shrunk           // drains whose replacement already had replicas
+	MembersRequested // requests for other replicas of one broker group
+	ServersLost      // servers lost for good
+	LostAsLearner    // replacements lost in that role
+	LostInJoint
+	LostAsVoter
+	TwoAtOnce       // replacements that began during another
+	UndrainedMidway // undrains during a replacement
+	Retargeted      // replacements that got another server midway
+	LearnersDropped
+	AdviceFollowed   // stuck replacements resolved by the obstacle's next step
+	DiedBetweenSteps // servers that died just before or after a step of their executor
+	GroupsAdded
+	FoundersLost // added groups given up because an initial member was lost
+	Retirements
+	RemovalsClean // removals without force
+	RemovalsForced
+	RemovalsUnknown // forced removals that could not tell what they discarded
+	RemovalsRefused
+	RemovalsOutdated // commits of a removal that the topology had ruled out
+	Thaws
+	Discarded // acknowledged messages that a forced removal discarded
+	Backups
+	Restores
+	RestoresRefused // restores that named a broker group that they lacked
+	RemovedRestored // restored broker groups that were removed later
+	StayedRemoved
+	ClustersRestored // runs that went on from a restore
+
 	covers // number of counters
 )
 
@@ -138,6 +169,11 @@ var coverNames = [covers]string{
 	"forced-promotions", "planned-switches", "promoted-back", "interrupted", "switches-canceled", "logs-discarded", "logs-copied",
 	"listed", "listed-with-gaps", "lost-expired", "moved-back", "commits-ignored", "unknown-groups", "remembered", "went-back",
 	"resumed", "late-thaws", "stray-decisions",
+	"drains", "safe-stops", "shrunk", "members-requested", "servers-lost", "lost-as-learner",
+	"lost-in-joint", "lost-as-voter", "two-at-once", "undrained-midway", "retargeted", "learners-dropped",
+	"advice-followed", "died-between-steps", "groups-added", "founders-lost", "retirements", "removals-clean",
+	"removals-forced", "removals-unknown", "removals-refused", "removals-outdated", "thaws", "discarded",
+	"backups", "restores", "restores-refused", "removed-restored", "stayed-removed", "clusters-restored",
 }
 
 // Coverage counts the events of interest in one or more runs.
@@ -161,3 +197,9 @@ func (c Coverage) String() string {
 }
 
 func (w *world) covered(what cover) { w.result.Coverage[what]++ }
+
+func (w *world) coveredIf(happened bool, what cover) {
+	if happened {
+		w.covered(what)
+	}
+}

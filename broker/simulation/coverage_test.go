@@ -24,12 +24,12 @@ var minCoverage = map[cover]int{
 	Expiries: 250, KeptLonger: 50, Deduplicated: 60_000, PossiblyRepeated: 15_000, Overtook: 1500,
 }
 
-func checkCoverage(t *testing.T, y *tally) {
+func checkCoverage(t *testing.T, y *tally, minimums map[cover]int) {
 	t.Helper()
 	if y.runs < usualSeeds {
 		return
 	}
-	for what, n := range minCoverage {
+	for what, n := range minimums {
 		if got := y.coverage[what] * usualSeeds / y.runs; got < n {
 			t.Errorf("%d seeds have %d %s, want at least %d", usualSeeds, got, coverNames[what], n)
 		}

@@ -8,7 +8,7 @@ func TestRunsAreDeterministic(t *testing.T) {
 	for seed := range uint64(min(1+seedCount()/50, 20)) {
 		configs = append(configs, Config{Seed: seed + 1})
 		if seed%3 == 0 {
-			configs = append(configs, Config{Seed: seed + 1, Focus: FocusSites})
+			configs = append(configs, Config{Seed: seed + 1, Focus: FocusSites}, Config{Seed: seed + 1, Focus: FocusCluster})
 		}
 	}
 	for _, c := range configs {

@@ -106,11 +106,13 @@ const (
 	FocusKeep
 	FocusDedup
 	FocusKeys
-	FocusSites  // two sites; see sites.go
-	FocusHalves // transactions whose half messages are damaged
+	FocusSites   // two sites; see sites.go
+	FocusHalves  // transactions whose half messages are damaged
+	FocusCluster // several broker groups, and changes to the cluster; see cluster.go
 )
 
 func (w *world) restart(m *member, after int64) {
+	m = m.machine()
 	life := m.generation
 	w.after(after, func() {
 		if m.generation == life && !m.up {

@@ -131,6 +131,10 @@ var injections = []injection{
 	{"a late cancellation thaws a later switch", 100, focused(FocusSites, bug(inject.AcceptLateThaw))},
 	{"a decision hits the transaction at its position", 40, focused(FocusSites, bug(inject.TrustPosition))},
 	{"a returning primary discards long-kept messages and copies", 40, focused(FocusSites, bug(inject.DiscardSurvivors))},
+	{"a broker group is removed without a freeze", 100, focused(FocusCluster, bug(inject.RemoveUnfrozen))},
+	{"a delayed removal is committed after the thaw", 100, focused(FocusCluster, bug(inject.RemoveAfterThaw))},
+	{"a lost replacement stays a learner", 100, focused(FocusCluster, bug(inject.KeepLostLearner))},
+	{"a replica is removed before its replacement votes", 100, focused(FocusCluster, bug(inject.RemoveBeforeAdded))},
 	{"wiped replica rejoins under its old ID without bootstrapping", 120,
 		Config{NoVet: true, Bug: inject.Switch{Bug: inject.SkipBootstrapQuery}}},
 }

@@ -39,8 +39,9 @@ type member struct {
 	gone         bool // it has been shut down permanently
 	damaged      bool // synced data on its disk has been corrupted or destroyed
 
-	node      *node  // nil unless the run has two sites
-	siteEpoch uint64 // replicas of different epochs exchange no messages
+	node      *node         // nil unless the run has two sites
+	replica   *groupReplica // nil unless the run has several broker groups
+	siteEpoch uint64        // replicas of different epochs exchange no messages
 
 	journal      memberJournal
 	disks        diskFaults
@@ -119,7 +120,7 @@ func (m *member) options() shard.Options {
 
 // onEvent receives the shard's events.
 func (m *member) onEvent(e journal.Event) {
-	m.w.logf("member %d: %s: %v", m.id+1, e.Kind, e.Detail)
+	m.w.logf("%s: %s: %v", m, e.Kind, e.Detail)
 	switch e.Detail[journal.DetailCode] {
 	case journal.SnapshotInstalled:
 		m.w.covered(Snapshots)
@@ -169,7 +170,7 @@ func (m *member) start() {
 	if m.w.rec != nil {
 		m.every(shipEvery, m.shipJournal)
 	}
-	m.w.logf("member %d starts: entries %d to %d, applied %d", m.id+1, s.Log().FirstIndex(), s.Log().LastIndex(),
+	m.w.logf("%s starts: entries %d to %d, applied %d", m, s.Log().FirstIndex(), s.Log().LastIndex(),
 		s.Committed())
 	m.every(int64(shard.TickInterval/time.Microsecond), m.tick)
 	m.every(second, func() {
@@ -180,6 +181,9 @@ func (m *member) start() {
 	if len(m.w.machines) > 0 {
 		m.every(backgroundEvery, m.runBackground)
 	}
+	if m.replica != nil && m == m.machine() {
+		m.replica.server.started()
+	}
 	m.turn()
 }
 
@@ -187,7 +191,29 @@ func (m *member) open() (shard.Stepper, error) {
 	if m.node != nil {
 		return m.node.open()
 	}
+	if m.replica != nil {
+		return m.replica.open()
+	}
 	return shard.OpenStepped(m.options())
+}
+
+// machine returns the member that stands for m's machine. It differs from m only if that has several replicas.
+func (m *member) machine() *member {
+	if m.replica != nil {
+		return m.replica.server.member
+	}
+	return m
+}
+
+// peer returns the replica of m's broker group on another machine, or nil.
+func (m *member) peer(id int) *member {
+	if m.replica == nil {
+		return m.w.members[id]
+	}
+	if r := m.replica.server.c.servers[id].all[m.replica.name]; r != nil {
+		return r.member
+	}
+	return nil
 }
 
 // catchesUp reports whether the disk holds the repair file of an unfinished repair.
@@ -196,7 +222,7 @@ func (m *member) catchesUp() bool { return slices.Contains(m.disk.Names("log"), 
 // startFailed handles a failed start, which is acceptable only if a disk fault caused it. The
 // replica is started again later.
 func (m *member) startFailed(err error) {
-	m.w.logf("member %d does not start: %v", m.id+1, err)
+	m.w.logf("%s does not start: %v", m, err)
 	if !errors.Is(err, errDisk) && !errors.Is(err, vfs.ErrNoSpace) && !errors.Is(err, errYields) {
 		m.w.violate("member %d does not start: %v", m.id+1, err)
 	}
@@ -387,15 +413,18 @@ func (m *member) crash(power bool) {
 	m.crashJournal(power)
 	if power {
 		m.w.covered(PowerLosses)
-		m.w.logf("member %d: power loss", m.id+1)
+		m.w.logf("%s: power loss", m)
 		m.disk = m.disk.Crash(m.w.rng)
 	} else {
-		m.w.logf("member %d: killed", m.id+1)
+		m.w.logf("%s: killed", m)
 		m.disk = m.disk.Kill()
 	}
 	m.w.lost(m)
 	if m.node != nil {
 		m.node.stopped()
+	}
+	if m.replica != nil {
+		m.replica.server.crashed(power)
 	}
 }
 
@@ -404,7 +433,7 @@ func (m *member) resume() {
 		return
 	}
 	m.paused = false
-	m.w.logf("member %d resumes", m.id+1)
+	m.w.logf("%s resumes", m)
 	waiting := m.waiting
 	m.waiting = nil
 	for _, f := range waiting {
@@ -422,7 +451,12 @@ func (m *member) failed() error {
 	return m.shard.Failed()
 }
 
-func (m *member) String() string { return fmt.Sprintf("member %d", m.id+1) }
+func (m *member) String() string {
+	if m.replica != nil {
+		return fmt.Sprintf("member %d of %s", m.id+1, m.replica.name)
+	}
+	return fmt.Sprintf("member %d", m.id+1)
+}
 
 // entries reads the replica's committed entries starting at from, as the trail does.
 func (m *member) entries(from uint64, f func(entry.Record) error) (uint64, error) {

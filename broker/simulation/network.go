@@ -36,7 +36,7 @@ func (n *network) post(m *member) {
 			continue
 		}
 		sent := proto.Clone(msg).(*pb.Message) // the sender may reuse the original
-		n.carry(m.id, to, func(t *member) { t.shard.Receive(sent) })
+		n.carry(m, to, func(t *member) { t.shard.Receive(sent) })
 	}
 	m.outbox = m.outbox[:0]
 	peerMessages := m.peerMessages
@@ -46,7 +46,7 @@ func (n *network) post(m *member) {
 			continue
 		}
 		body := n.corruptPiece(a.kind, a.body)
-		n.carry(a.from, a.to, func(t *member) { t.shard.PeerMessage(uint64(a.from)+1, a.kind, body) })
+		n.carry(m, a.to, func(t *member) { t.shard.PeerMessage(uint64(a.from)+1, a.kind, body) })
 	}
 }
 
@@ -90,18 +90,18 @@ func (n *network) met(m *member) bool {
 	return true
 }
 
-func (n *network) carry(from, to int, arrive func(*member)) {
-	if n.cut[from][to] || n.w.chance(n.drop) || !n.acceptEachOther(n.w.members[from], n.w.members[to]) {
+func (n *network) carry(sender *member, to int, arrive func(*member)) {
+	from, t := sender.id, sender.peer(to)
+	if t == nil || n.cut[from][to] || n.w.chance(n.drop) || !n.acceptEachOther(sender, t) {
 		return
 	}
 	times := 1
 	if n.w.chance(n.twice) {
 		times = 2
 	}
-	incarnation, siteEpoch := n.w.members[to].incarnation, n.w.members[from].siteEpoch
+	incarnation, siteEpoch := t.incarnation, sender.siteEpoch
 	for range times {
 		n.w.after(n.w.between(50, n.delay), func() {
-			t := n.w.members[to]
 			if n.cut[from][to] || t.siteEpoch != siteEpoch || t.incarnation != incarnation && !n.w.conf.NoVet {
 				return
 			}

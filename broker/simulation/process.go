@@ -58,3 +58,11 @@ func (w *world) spawn(alive, paused func() bool, body func(*process)) {
 }
 
 func always() bool { return true }
+
+// runProcess runs the world until body returns, and reports whether it did so in time.
+func (w *world) runProcess(timeout int64, body func(*process)) (done bool) {
+	end := w.now + timeout
+	w.spawn(func() bool { return w.now < end }, never, func(p *process) { body(p); done = true })
+	w.run(end, func() bool { return done })
+	return done
+}

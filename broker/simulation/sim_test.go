@@ -114,7 +114,7 @@ func TestSeeds(t *testing.T) {
 	y.writeSummary(t, "all pass")
 	fmt.Println(y)
 	if *focus == 0 {
-		checkCoverage(t, y)
+		checkCoverage(t, y, minCoverage)
 	}
 }
 

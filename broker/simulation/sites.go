@@ -54,7 +54,7 @@ func (w *world) runSites() {
 	if w.chance(75) {
 		s.scheduleFaults(w.between(second, 6*second))
 	}
-	s.runProcess(5*60*second, func(p *process) {
+	w.runProcess(5*60*second, func(p *process) {
 		p.sleep(w.between(2*second, 5*second))
 		for range w.between(1, 4) {
 			s.episode(p)
@@ -62,14 +62,6 @@ func (w *world) runSites() {
 		}
 	})
 	s.finish()
-}
-
-// runProcess runs the world until body returns, and reports whether it did so in time.
-func (s *sites) runProcess(timeout int64, body func(*process)) (done bool) {
-	end := s.w.now + timeout
-	s.w.spawn(func() bool { return s.w.now < end }, never, func(p *process) { body(p); done = true })
-	s.w.run(end, func() bool { return done })
-	return done
 }
 
 // leader returns the serving leader of a site with the highest term, or nil.
@@ -175,14 +167,14 @@ func (s *sites) finish() {
 	s.reconnect()
 	w.heal()
 	var survey *site.Survey
-	if !s.runProcess(settleTimeout, func(p *process) { survey = s.settle(p) }) {
+	if !w.runProcess(settleTimeout, func(p *process) { survey = s.settle(p) }) {
 		w.violate("the sites have not settled %d s after the faults ended: %v: %s", settleTimeout/second, s.unsettled, w.states())
 		return
 	}
 	w.run(w.now+second, never)
 	w.stopped = true
 	lists := map[uint64]listing{}
-	s.runProcess(drainTimeout, func(p *process) {
+	w.runProcess(drainTimeout, func(p *process) {
 		p.sleep(second)
 		for _, promotion := range survey.History {
 			lists[promotion.Epoch] = s.listLost(p, promotion.Epoch)
@@ -190,7 +182,7 @@ func (s *sites) finish() {
 	})
 	owed := s.ledger.checkLosses(survey.History, lists)
 	var missing error
-	if !s.runProcess(drainTimeout, func(p *process) {
+	if !w.runProcess(drainTimeout, func(p *process) {
 		for missing = s.undelivered(owed); missing != nil; missing = s.undelivered(owed) {
 			p.sleep(second)
 		}

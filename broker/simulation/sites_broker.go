@@ -142,12 +142,12 @@ func (k *connection) pull(q backQueue, at, commit int64) (got []message.View, ne
 }
 
 // messageAt returns the message at an offset, or nil if it cannot be read now.
-func (n *node) messageAt(q *queue.Queue, at int64) message.View {
+func (m *member) messageAt(q *queue.Queue, at int64) message.View {
 	rows, err := q.Rows(nil, at, 1)
 	if err != nil || len(rows) == 0 {
 		return nil
 	}
-	b, err := n.shard.Message(nil, rows[0].Pos, int(rows[0].Size))
+	b, err := m.shard.Message(nil, rows[0].Pos, int(rows[0].Size))
 	if err != nil {
 		return nil
 	}

@@ -66,6 +66,11 @@ func (w *world) observe(m *member) {
 	if !m.up {
 		return
 	}
+	if m.replica != nil {
+		w.checkRunning(m)
+		m.replica.server.c.ledger.observe(m.replica)
+		return
+	}
 	if s := m.shard.Status(); s.Leads {
 		w.led(m, s.Term)
 	}

@@ -213,6 +213,10 @@ func Run(c Config) (result Result) {
 		w.runSites()
 		return w.result
 	}
+	if c.Focus == FocusCluster {
+		w.runCluster()
+		return w.result
+	}
 	if c.Focus == FocusSnapshots || c.Focus == FocusSaves || c.Focus == FocusLetters {
 		c.Faults = 25 * time.Second
 	}
