@@ -65,6 +65,7 @@ func (s *Service) lateSends(r *inspect.Removal) []inspect.Obstacle {
 
 // unconsumed returns the messages that consumers have yet to get. Dead letters are a feature of their own.
 func (s *Service) unconsumed(r *inspect.Removal) (all []inspect.Obstacle) {
+	broadcasting := s.broadcastingGroups()
 	for _, topic := range slices.Sorted(maps.Keys(r.Stored)) {
 		e, exists := s.store.Catalog.Topic(topic)
 		switch {
@@ -76,15 +77,15 @@ func (s *Service) unconsumed(r *inspect.Removal) (all []inspect.Obstacle) {
 			}
 			all = append(all, discarded(unread, "unread", "topic", topic)...)
 		default:
-			all = append(all, s.unconsumedOf(&e, r.Readers[topic])...)
+			all = append(all, s.unconsumedOf(&e, slices.Concat(r.Readers[topic], s.havePulled(broadcasting, &e)))...)
 		}
 	}
 	return all
 }
 
-// unconsumedOf is unconsumed for one topic with queues. readers are its consumer groups in the other broker groups.
+// unconsumedOf is unconsumed for one topic with queues. readers are consumer groups that may have no offset here.
 func (s *Service) unconsumedOf(e *catalog.Entry, readers []string) (all []inspect.Obstacle) {
-	readers = slices.Concat(readers, s.Inspect.TopicGroups(e.Name), s.broadcasts.groupsOf(e.Name))
+	readers = slices.Concat(readers, s.Inspect.TopicGroups(e.Name))
 	owner, isRetryTopic := message.OwnerOf(e.Name)
 	if isRetryTopic {
 		readers = append(readers, owner)

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
@@ -58,16 +59,24 @@ func (b *broadcastProgress) note(k offset.Key, client string, next int64) {
 	b.byReader[reader][client][k.QueueID] = next
 }
 
-// groupsOf returns the broadcasting groups that have pulled a topic, even if they are offline now.
-func (b *broadcastProgress) groupsOf(topic string) (groups []string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for reader := range b.byReader {
-		if reader.topic == topic {
-			groups = append(groups, reader.group)
-		}
-	}
-	return groups
+// broadcastingGroups returns the groups that broadcast, or did when they were last online.
+func (s *Service) broadcastingGroups() []string {
+	return slices.DeleteFunc(s.Inspect.GroupNames(), func(name string) bool {
+		g, _ := s.store.Membership().Group(name)
+		return !g.Broadcasts()
+	})
+}
+
+// havePulled returns those of groups that have pulled a topic from this replica. That is the only trace of a broadcasting group that is
+// offline.
+func (s *Service) havePulled(groups []string, e *catalog.Entry) []string {
+	queues := s.store.TopicQueues(*e).Queues()
+	return slices.DeleteFunc(slices.Clone(groups), func(name string) bool {
+		return !slices.ContainsFunc(queues, func(q *queue.Queue) bool {
+			_, pulled := s.store.LastPulls.Get(offset.Key{Group: name, Topic: e.Name, QueueID: q.ID})
+			return pulled
+		})
+	})
 }
 
 // unreceived returns an obstacle for each consumer of g that is not known to have all messages of a topic. It covers those that are

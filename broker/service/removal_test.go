@@ -153,6 +153,16 @@ func TestRemovalFollowsEachBroadcastingConsumer(t *testing.T) {
 	})
 }
 
+func TestRemovalRemembersABroadcastingGroupThatWentOffline(t *testing.T) {
+	withOrders(t, func(t *testing.T, s *Service, c *core.Client) {
+		ok(t, send(t, s, c, header("prices", "a", 0), "x"))
+		s.SetMembership(broadcasters{})
+		wantObstacles(t, s, "unread:1")
+		pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "prices"})
+		wantObstacles(t, s, "broadcast-offline")
+	})
+}
+
 func TestRemovalCountsLiteTopicsWithoutASubscriber(t *testing.T) {
 	withOrders(t, func(t *testing.T, s *Service, c *core.Client) {
 		chats, agents := catalog.NewTopic("chats", 1), catalog.NewGroup("agents")
