@@ -13,9 +13,10 @@ build() {
 }
 build "${FROM:-6546c8c}" "$old/first"
 build ab8b3bc1 "$old/settings" # the last release that stores the registry and the audit log as settings
-build e2119eae "$old/keys"     # the last release without business IDs
+build e2119eae "$old/keys"     # the last release without business IDs and the planner
 if [ "$(uname -m)" = x86_64 ]; then           # elsewhere, the embedded engine stands in for two servers
   export CONTRAIL_TEST_SERVERS=1 CONTRAIL_TEST_SHARDED=1
 fi
 CONTRAIL_BINARY=$PWD/bin/contrail CONTRAIL_OLD=$old/first/contrail CONTRAIL_SETTINGS=$old/settings/contrail \
-  CONTRAIL_WITHOUT_IDS=$old/keys/contrail ${GO:-go} test -count 1 -timeout 40m -tags exhaustive ./test/upgrade
+  CONTRAIL_WITHOUT_IDS=$old/keys/contrail CONTRAIL_WITHOUT_PLANNER=$old/keys/contrail \
+  ${GO:-go} test -count 1 -timeout 40m -tags exhaustive ./test/upgrade
