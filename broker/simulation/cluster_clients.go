@@ -78,6 +78,12 @@ func (k *clusterClients) sendLate(group string) {
 	}
 }
 
+// leaveBacklog is like sendLate while the consumers pause.
+func (k *clusterClients) leaveBacklog(group string) {
+	k.stallUntil = k.w.now + maxRequestDelay
+	k.sendLate(group)
+}
+
 // leaders returns the replicas that claim to lead a broker group, including stale ones.
 func (k *clusterClients) leaders(group string) (all []*groupReplica) {
 	for _, s := range k.c.servers {

@@ -274,6 +274,7 @@ func (s *server) call(p *process, timeout int64, c inspect.ClusterChange, connec
 	delay := w.between(50, w.net.delay)
 	if c.Relayed && c.Kind == inspect.RemoveGroup && !w.calm && w.chance(30) {
 		delay = w.between(second, maxRequestDelay)
+		w.after(w.between(second, delay), func() { s.c.clients.leaveBacklog(c.Group) })
 	}
 	var body []byte
 	var rejected *service.Error
