@@ -1,4 +1,4 @@
-// Package change takes the steps that package plan chooses (ADR 44). An Executor observes its node, asks the planner, and does one
+// Package change takes the steps that package plan chooses (ADR 45). An Executor observes its node, asks the planner, and does one
 // step through the Host, which is a real node (package member) or a simulated one. It decides nothing itself.
 //
 // The package starts no goroutines and reads no clock. The host calls Reconcile from one goroutine and Balance from another, because

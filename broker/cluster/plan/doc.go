@@ -1,4 +1,4 @@
-// Package plan decides how a cluster changes (ADR 44). Next takes what one node knows and a goal, and returns the next step toward
+// Package plan decides how a cluster changes (ADR 45). Next takes what one node knows and a goal, and returns the next step toward
 // that goal, or the obstacles. The package does no I/O, reads no clock and has no goroutines. Package change takes the steps.
 //
 // A plan has no memory. What the operator wants is in the topology or in a group's log, and how far a change has come follows from
