@@ -22,50 +22,11 @@ import (
 // maxSubscriptions limits the result of Subscriptions. A group has more than one only while its consumers disagree.
 const maxSubscriptions = 100
 
-// unconsumedSQL judges each message ID. Its innermost query has one row for each copy of a message, and one for each
-// offset that a settlement covers. Settlements are cut to the offsets of those copies first, because one commit or
-// reset can cover a whole queue. The rows are then grouped by offset, and the copies by ID.
-//
-// An ordered remoting consumer that runs out of attempts sends the dead letter itself and then commits past the message,
-// which leaves no sent-back settlement. So an ack of the original does not count if a dead letter precedes it.
-//
-// A settlement's time is rounded down to milliseconds, so it can be earlier than that of its message.
-const unconsumedSQL = `
-SELECT message, minIf(copy_stored, copy_original) + {within:Int64} AS deadline, max(copy_lite) AS unchecked,
-	min(if(copy_original AND NOT copy_failed, copy_acked, $never)) AS original_acked,
-	min(if(NOT copy_original AND NOT copy_failed, copy_acked, $never)) AS retry_acked,
-	min(if(copy_dead AND NOT copy_original, intDiv(copy_stored, 1000) * 1000, $never)) AS died,
-	least(if(died <= original_acked, $never, original_acked), retry_acked) > deadline AS missed,
-	missed AND minIf(copy_skipped, copy_original) <= deadline AS exempt
-FROM (
-	SELECT max(h) AS message, max(stored) AS copy_stored, max(original) AS copy_original, max(lite) AS copy_lite,
-		min(ack) AS copy_acked, min(skip) AS copy_skipped, max(failed) AS copy_failed, max(dead) AS copy_dead
-	FROM (
-		SELECT $queue AS q, queue_offset AS o, cityHash64(id) AS h, toUnixTimestamp64Micro(appended) AS stored,
-			toUInt8(topic = {topic:String}) AS original, toUInt8(queue_id >= 1048576) AS lite, $never AS ack,
-			$never AS skip, toUInt8(0) AS failed, toUInt8(topic = {dead:String}) AS dead
-		FROM $copies
-		UNION ALL
-		SELECT q, arrayJoin(range(greatest(from_offset, lowest), least(to_offset, highest + 1))), toUInt64(0), toInt64(0),
-			toUInt8(0), toUInt8(0), if(outcome = 'acknowledged', t, $never),
-			multiIf(outcome = 'began', toInt64(0), outcome = 'reset', t, $never), toUInt8(outcome = 'sent-back'), toUInt8(0)
-		FROM (
-			SELECT $queue AS q, from_offset, to_offset, outcome, toUnixTimestamp64Micro(at) AS t FROM {settlements:Table}
-			WHERE group_name = {group:String} AND piece = 0 AND outcome IN ('acknowledged', 'began', 'reset', 'sent-back')
-				AND (topic = {topic:String} OR startsWith(topic, {retry:String}))
-				AND at >= $start - INTERVAL 1 SECOND AND at <= $end
-		) AS settled
-		INNER JOIN (
-			SELECT $queue AS q, min(queue_offset) AS lowest, max(queue_offset) AS highest FROM $copies GROUP BY q
-		) AS bounds USING q
-	) GROUP BY q, o HAVING copy_stored > 0
-) GROUP BY message HAVING max(copy_original)`
-
 // unmatchedSQL judges each message ID. The join finds the first occurrence of each key in the other topic that is not
 // too early, and returns a time of 0 if there is none. A message without keys joins with an empty one.
 const unmatchedSQL = `
 SELECT message, min(stored) + {within:Int64} AS deadline, min(keyless) AS unchecked,
-	max(NOT keyless AND (seen = 0 OR seen > stored + {within:Int64})) AS missed, 0 AS exempt
+	max(NOT keyless AND (seen = 0 OR seen > stored + {within:Int64})) AS missed, 0 AS exempt, 0 AS doubted
 FROM (
 	SELECT cityHash64(id) AS message, toUnixTimestamp64Micro(appended) AS stored, stored - {within:Int64} AS earliest,
 		empty($keys) AS keyless, cityHash64(arrayJoin(if(keyless, [''], $keys))) AS hash
@@ -77,29 +38,21 @@ ASOF LEFT JOIN (
 ) AS found ON expected.hash = found.hash AND expected.earliest <= found.seen
 GROUP BY message`
 
-// Unconsumed implements trail.Deadlines.
-func (s *Reader) Unconsumed(ctx context.Context, q trail.DeadlineQuery, group string) (trail.Misses, error) {
-	const copies = "{messages:Table} WHERE ($originals) OR (topic = {dead:String} OR startsWith(topic, {retry:String})" +
-		" AND (topic = {retry:String} OR pop_group = {group:String})) AND origin_topic = {topic:String}" +
-		" AND appended >= $start AND appended <= $end"
-	return s.misses(ctx, q, q.FromMicros-q.WithinMicros, strings.ReplaceAll(unconsumedSQL, "$copies", copies), nil,
-		arg("group", group), arg("retry", trail.RetryPrefix+group), arg("dead", trail.DeadPrefix+group))
-}
-
 // Unmatched implements trail.Deadlines.
 func (s *Reader) Unmatched(ctx context.Context, q trail.DeadlineQuery, otherTopic string) (trail.Misses, error) {
 	f := q.FollowUp(otherTopic)
 	if f.ByID() {
 		return s.unmatchedIDs(ctx, q, &f)
 	}
-	return s.misses(ctx, q, q.FromMicros-2*q.WithinMicros, unmatchedSQL, []string{"$keys", expectedKeys(&f), "$followUps", inSteps(f.In...).SQL})
+	m, _, err := s.misses(ctx, q, q.FromMicros-2*q.WithinMicros, unmatchedSQL, []string{"$keys", expectedKeys(&f), "$followUps", inSteps(f.In...).SQL})
+	return m, err
 }
 
 // misses counts the rows of judged, a query that reads nothing earlier than the time since. It must return one row for
-// each message, with the columns message (the hash of its ID), deadline, unchecked, missed and exempt. parts has pairs of a
-// placeholder and its SQL.
+// each message, with the columns message (the hash of its ID), deadline, unchecked, missed, exempt and doubted. parts has pairs of a
+// placeholder and its SQL. doubted reports whether that column is set for a missed message.
 func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64, judged string, parts []string,
-	args ...any) (m trail.Misses, err error) {
+	args ...any) (m trail.Misses, doubted bool, err error) {
 	s = s.onlyStored() // a rule would rather report a gap than wait for a slow store
 	// Read the coverage first. Rows that are shipped after the query has run must not count as evidence for it.
 	m.Coverage = s.Coverage(ctx, since, q.ToMicros)
@@ -108,22 +61,24 @@ func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64,
 		"$end", expr.Micros(q.ToMicros), "$queue", "cityHash64(broker, topic, queue_id)",
 		"$never", "toInt64(9223372036854775807)")...)
 	sql := fmt.Sprintf("SELECT intDiv(deadline, %[1]d) * %[1]d AS minute, countIf(NOT unchecked),"+
-		" countIf(missed AND NOT unchecked), countIf(unchecked), groupArrayIf(%[2]d)(message, missed AND NOT unchecked)"+
-		" FROM (%[3]s) WHERE NOT exempt GROUP BY minute ORDER BY minute", time.Minute.Microseconds(), max(q.Examples, 1),
+		" countIf(missed AND NOT unchecked), countIf(unchecked), groupArrayIf(%[2]d)(message, missed AND NOT unchecked),"+
+		" countIf(missed AND doubted) FROM (%[3]s) WHERE NOT exempt GROUP BY minute ORDER BY minute", time.Minute.Microseconds(), max(q.Examples, 1),
 		expand.Replace(judged))
 	var missed []uint64
-	err = s.query(ctx, func(rows driver.Rows) error {
+	args = append(args, arg("within", q.WithinMicros), arg("topic", q.Topic), arg("from", originals.from))
+	err = s.run(ctx, statement{sql: sql, args: args, manyGroups: true}, func(rows driver.Rows) error {
 		var c trail.MissCount
-		var unchecked uint64
+		var unchecked, inDoubt uint64
 		var some []uint64
-		err := rows.Scan(&c.AtMicros, &c.Total, &c.Missed, &unchecked, &some)
+		err := rows.Scan(&c.AtMicros, &c.Total, &c.Missed, &unchecked, &some, &inDoubt)
+		doubted = doubted || inDoubt > 0
 		m.Minutes, m.Unchecked, missed = append(m.Minutes, c), m.Unchecked+unchecked, append(missed, some...)
 		return err
-	}, sql, append(args, arg("within", q.WithinMicros), arg("topic", q.Topic), arg("from", originals.from))...)
+	})
 	if missed = missed[max(0, len(missed)-q.Examples):]; err == nil && len(missed) > 0 {
 		m.Examples, err = s.byIDHash(ctx, originals, missed)
 	}
-	return m, asLimitError(err)
+	return m, doubted, asLimitError(err)
 }
 
 // originalsOf returns the scan for the messages that q selects.

@@ -25,11 +25,20 @@ func (w *deadlineRows) message(id, topic string, offset, stored int64, change ..
 
 func (w *deadlineRows) settle(outcome, topic string, from, to, when int64, change ...func(*trail.StoredSettlement)) {
 	s := someSettlement
-	s.Outcome, s.Topic, s.From, s.To, s.AtMicros = outcome, topic, from, to, at+when*second
+	s.Outcome, s.Topic, s.From, s.To, s.AtMicros, s.Position = outcome, topic, from, to, at+when*second, when
 	for _, f := range change {
 		f(&s)
 	}
 	w.Settlement(&s)
+}
+
+func (w *deadlineRows) deliver(topic string, from, to, when int64, change ...func(*trail.StoredDelivery)) {
+	d := someDelivery
+	d.Topic, d.From, d.To, d.SentMicros, d.Filtered, d.Skipped = topic, from, to, at+when*second, 0, nil
+	for _, f := range change {
+		f(&d)
+	}
+	w.Delivery(&d)
 }
 
 func wantMisses(t *testing.T, m trail.Misses, err error, total, unchecked uint64, missed ...string) {
@@ -94,7 +103,7 @@ func TestUnconsumed(t *testing.T) {
 		w.message("dead-elsewhere", "%DLQ%audit", 0, 6, retried)
 		w.message("dead-and-resent", "orders", 14, 2)
 		w.message("dead-and-resent", "%DLQ%billing", 1, 6, retried)
-		w.message("dead-and-resent", retry, 3, 20, retried)
+		w.message("dead-and-resent", retry, 3, 20, retried, func(m *trail.StoredMessage) { m.ResentFrom = m.OffsetID })
 		w.settle("acknowledged", retry, 3, 4, 21)
 		w.message("dead-after-a-rewind", "orders", 15, 2)
 		w.settle("acknowledged", "orders", 12, 16, 7)
@@ -108,9 +117,32 @@ func TestUnconsumed(t *testing.T) {
 		w.message("too-new", "orders", 11, 60)
 		w.message("lite", "orders", 0, 5, func(m *trail.StoredMessage) { m.QueueID = 1 << 20 })
 		b.Delivery(&someDelivery)
+		w.deliver("orders", 2, 16, 2)
+		w.deliver(retry, 0, 3, 13)
+		w.deliver(retry, 3, 4, 20)
+		w.deliver(popRetry, 0, 1, 12)
+		w.deliver("orders", 1<<40, 1<<40+1, 60, func(d *trail.StoredDelivery) { d.QueueID = 2 })
+
+		// A commit counts only if the same client had received the message, and had not stored a retry of it.
+		for i, id := range []string{"never-delivered", "delivered-to-another", "delivered-too-late", "retried-by-its-client", "failed-after-a-rewind"} {
+			w.message(id, "orders", int64(20+i), 2)
+		}
+		w.deliver("orders", 21, 22, 3, func(d *trail.StoredDelivery) { d.Client = "c2" })
+		w.deliver("orders", 22, 23, 9)
+		w.deliver("orders", 23, 25, 3)
+		w.message("retried-by-its-client", trail.WheelTopic, 0, 4, retried, func(m *trail.StoredMessage) { m.RealTopic = retry })
+		w.settle("acknowledged", "orders", 20, 25, 5)
+		w.settle("sent-back", "orders", 24, 25, 50)
 	})
 	m, err := s.Unconsumed(t.Context(), firstMinute, "billing")
-	wantMisses(t, m, err, 13, 1, "slow", "pending", "failed", "dead", "reset-late")
+	always := []string{"slow", "pending", "failed", "dead", "reset-late", "retried-by-its-client"}
+	wantMisses(t, m, err, 18, 1, append(slices.Clone(always), "never-delivered", "delivered-to-another", "delivered-too-late")...)
+	hole := trail.Shipped{AtMicros: at, Node: "node-2", Source: trail.SourceJournal, FromMicros: at + 3*second, ToMicros: at + 4*second, NotRecorded: 9}
+	if err := s.Record(t.Context(), "hole", []trail.Shipped{hole}); err != nil {
+		t.Fatal(err)
+	}
+	m, err = s.Unconsumed(t.Context(), firstMinute, "billing")
+	wantMisses(t, m, err, 18, 1, always...)
 	q := firstMinute
 	q.Tags = []string{"it's \\ odd", "other"}
 	m, err = s.Unconsumed(t.Context(), q, "billing")

@@ -108,7 +108,8 @@ func mixedRows(seed uint64, to trail.Sink) {
 			store(m) // sent twice
 			step(trail.Step{ID: "DROPPED" + m.ID, Name: trail.RepeatDropped, Topic: m.Topic, Source: "broker", Detail: m.Broker + " " + m.ID})
 		case 5:
-			event(trail.KindRefusal, m.Topic, "shop", fmt.Sprint("code 13: message ", i, " is too large"), "requestCode", "310", trail.DetailKeys, m.Keys[0])
+			event(trail.KindRefusal, m.Topic, "shop", fmt.Sprint("code 13: message ", i, " is too large"), "requestCode", "310", trail.DetailKeys,
+				m.Keys[0]+[]string{" rejected", " rejected", " rejected-too", ""}[i%4])
 		case 6:
 			event(pick("rebalance", "connect", trail.AboutTopic, "group"), m.Topic, pick("", group), fmt.Sprint("it has ", i%3, " queues"))
 		case 7:
@@ -236,6 +237,12 @@ func everydayQuestions(ctx context.Context, s *Reader, from, to int64) map[strin
 			q := trail.IDSample{FromMicros: from, ToMicros: to, OneIn: map[string]uint64{"orders": 16}, Keys: []string{"hot"}}
 			return anyOrder(visited(func(visit func(*trail.Message) error) error { return s.SampleIDs(ctx, q, visit) }))
 		},
+		"sample of keys": func() (any, error) {
+			oneIn := map[string]uint64{"orders": 4, "payments": 1}
+			return anyOrder(visited(func(visit func(*trail.Message) error) error { return s.SampleKeys(ctx, from, to, oneIn, visit) }))
+		},
+		"rejected messages":        func() (any, error) { return result(s.RefusedMessages(ctx, "rejected", from, to, 1000)) },
+		"newest rejected messages": func() (any, error) { return result(s.RefusedMessages(ctx, "rejected", from, to, 20)) },
 		"all keys": func() (any, error) {
 			counts := map[string]int{}
 			err := s.ScanKeys(ctx, from, to, []string{"orders"}, func(m *trail.Message) {

@@ -20,6 +20,9 @@ type statement struct {
 	// streams allows a result of any length, which the server sends while it computes it. The query can then fail after it has
 	// returned rows.
 	streams bool
+	// manyGroups is for a GROUP BY with a group for each message. It runs on one thread, because each thread would hold all groups,
+	// and uses the disk when it has to.
+	manyGroups bool
 	// native makes the rows a *nativeRows, which is faster than the driver's but knows fewer types. A stream is always native.
 	native bool
 	// ignoresHeld is set if the rows that the shippers hold do not matter, or the caller reads them from memory.
@@ -145,6 +148,9 @@ func (s *Reader) execute(ctx context.Context, st statement, f func(driver.Rows) 
 	settings, open := s.limits(), s.conn.Query
 	if st.streams {
 		settings = s.streamLimits(timeout)
+	}
+	if st.manyGroups {
+		settings["max_threads"], settings["max_bytes_before_external_group_by"] = 1, s.o.QueryMemory/3
 	}
 	if st.streams || st.native {
 		open = s.queryNative

@@ -16,9 +16,9 @@ type Deadlines interface {
 	// Flows and IDHasher show in which fields the follow-ups of business IDs appear.
 	Flows
 	IDHasher() *IDHasher
-	// Unconsumed counts the messages that the consumer group did not consume in time. A message is consumed when the
-	// group acknowledges it, or one of its retries, without sending that copy back or dead-lettering it. Messages that
-	// an offset reset skipped in time, or that precede the group's starting offset, are left out. Those of lite topics
+	// Unconsumed counts the messages that the consumer group did not consume in time, as package fate defines that for
+	// the message or one of its retries. Where a journal has a gap, an acknowledgment counts without its delivery. Messages
+	// that an offset reset skipped in time, or that precede the group's starting offset, are left out. Those of lite topics
 	// are unchecked.
 	Unconsumed(ctx context.Context, q DeadlineQuery, group string) (Misses, error)
 	// Unmatched counts the messages with a key that no message of the other topic had, from q.WithinMicros before the

@@ -143,6 +143,7 @@ func TestOutcomes(t *testing.T) {
 			t.Errorf("%s: %s", c.name, problem)
 		}
 	}
+	compareDeadlines(t, store, q, &f.Rows, new(deadlineCounts))
 	repeated := statement.Rows[slices.Index(reconcile.Rows, reconcile.Repeated)]
 	if repeated.Messages != 6 || repeated.Replayed != 4 || statement.InLog != int64(len(cases)) || statement.Balanced ||
 		!strings.HasPrefix(statement.Text, "4 of 28 messages were dead-lettered") {

@@ -35,6 +35,7 @@ var rareRowSeeds = []uint64{17, 26}
 // partitions, clock jumps, retention and offset resets. In every fourth run, a part of the log is also lost before it is shipped.
 func TestMatchesSimulator(t *testing.T) {
 	rows, whole := map[reconcile.Row]int{}, &excuses{}
+	var deadlines deadlineCounts
 	n := *seeds
 	if testing.Short() {
 		n = min(n, 2)
@@ -65,6 +66,7 @@ func TestMatchesSimulator(t *testing.T) {
 				_, statement, all := run(t, store, q)
 				compareReview(t, store, q, all)
 				compare(t, a, statement, all, derived)
+				compareDeadlines(t, store, q, derived, &deadlines)
 				if !losesLog(seed) {
 					whole.add(a, all)
 				}
@@ -80,6 +82,7 @@ func TestMatchesSimulator(t *testing.T) {
 		})
 	}
 	t.Logf("messages by row: %v; in the runs with the whole log: %+v", rows, whole)
+	t.Logf("deadlines: %+v", deadlines)
 	if n < usualSeeds || len(sample) < len(all) || t.Failed() {
 		return
 	}
@@ -87,6 +90,9 @@ func TestMatchesSimulator(t *testing.T) {
 		if rows[row] == 0 {
 			t.Errorf("no message is in the row %s", row)
 		}
+	}
+	if deadlines.met == 0 || deadlines.missed == 0 || deadlines.excused > deadlines.met {
+		t.Errorf("the runs do not test the deadlines: %+v", deadlines)
 	}
 	// "Unknown" is never wrong inside a gap, so check that gaps do not excuse most answers. The runs that lose a part of
 	// the log are left out, because such a loss makes the outcome of most earlier messages unknown.
