@@ -210,11 +210,11 @@ versions: ## the trail on other ClickHouse versions: OF="24.8 25.8" or OF=all
 	@tracing/clickhouse/versions/test.sh $(OF)
 
 sharded: library ## the trail's queries through Distributed tables
-	CONTRAIL_TEST_SHARDED=1 $(GOTEST) -count=1 -short -tags integration ./tracing/clickhouse ./cmd/contrail/internal/reconciletest
+	CONTRAIL_TEST_SHARDED=1 $(GOTEST) -count=1 -short -tags integration ./tracing/clickhouse ./test/reconciliation
 
 real-servers: library ## the trail on ClickHouse's own listeners: one server, then two shards; amd64 only
 	CONTRAIL_TEST_SERVERS=1 $(GOTEST) -count=1 -short -tags integration ./tracing/clickhouse
-	CONTRAIL_TEST_SERVERS=1 CONTRAIL_TEST_SHARDED=1 $(GOTEST) -count=1 -short -p 1 -tags integration ./tracing/clickhouse ./cmd/contrail/internal/reconciletest
+	CONTRAIL_TEST_SERVERS=1 CONTRAIL_TEST_SHARDED=1 $(GOTEST) -count=1 -short -p 1 -tags integration ./tracing/clickhouse ./test/reconciliation
 
 simulation: sim injected ## sim and injected; each uses one core
 

@@ -27,8 +27,6 @@ var programParts = []string{
 	"diagnose", "migration", "manifests", "offline",
 	// The server, and the commands that run it.
 	"internal/node", "internal/dev", "serve",
-	// Tests that span several layers.
-	"internal/reconciletest", "internal/previewtest",
 	".",
 }
 

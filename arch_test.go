@@ -48,11 +48,14 @@ var alsoAllowed = map[string][]string{
 	"broker/operations/site": {"tracing/trail"},
 	"diagnostics/preview":    {"broker/state/dedup"},
 	"test/flows":             {"ui/api", "diagnostics/flows", "diagnostics/replay"},
-	"test/handlers":          {"ui/api"},
-	"test/workloads":         {"alerts/notify"},
-	"test/features":          {"diagnostics/preview", "diagnostics/reconcile", "diagnostics/verdict"},
-	"tracing/idindex":        {"broker/state/registry"},
-	"tracing/replicas":       {"broker/observe/inspect", "broker/replica/backup", "broker/replica/shard"},
+	"test/previews":          {"diagnostics/preview"},
+	"test/reconciliation": {"diagnostics/reconcile", "diagnostics/review", "diagnostics/verdict", "tracing/clickhouse", "tracing/derive",
+		"tracing/derive/derivetest", "tracing/recent/recenttest"},
+	"test/handlers":    {"ui/api"},
+	"test/workloads":   {"alerts/notify"},
+	"test/features":    {"diagnostics/preview", "diagnostics/reconcile", "diagnostics/verdict"},
+	"tracing/idindex":  {"broker/state/registry"},
+	"tracing/replicas": {"broker/observe/inspect", "broker/replica/backup", "broker/replica/shard"},
 }
 
 // forbidden lists the imports that would move a job to the wrong package. It does not apply to tests.

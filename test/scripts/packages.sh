@@ -25,11 +25,11 @@ case ${1:-} in
 esac
 
 # The slowest packages come first, so that they do not end up running alone. The packages in test/ run real programs
-# and have stages of their own, but two of them also have unit tests.
+# and have stages of their own, but those listed here need none.
 format='{{join .GoFiles " "}} {{join .TestGoFiles " "}} {{join .XTestGoFiles " "}}'
 listed=$("${GO:-go}" list -e -tags integration -f "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} $format{{end}}" \
-  ./cmd/contrail/internal/node ./tracing/... ./cmd/contrail/internal/reconciletest ./dashboards/... ./broker/simulation \
-  ./cmd/contrail ./test/workloads . ./{broker,cmd,alerts,diagnostics,ui}/... ./test/chaos)
+  ./cmd/contrail/internal/node ./tracing/... ./test/reconciliation ./dashboards/... ./broker/simulation \
+  ./cmd/contrail ./test/workloads . ./{broker,cmd,alerts,diagnostics,ui}/... ./test/chaos ./test/previews)
 dirs=()
 while read -r package names; do
   dir=.${package#github.com/contrailmq/contrail}

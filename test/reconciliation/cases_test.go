@@ -1,4 +1,4 @@
-package reconciletest
+package reconciliation
 
 import (
 	"fmt"

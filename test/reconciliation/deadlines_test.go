@@ -1,4 +1,4 @@
-package reconciletest
+package reconciliation
 
 import (
 	"math"
@@ -44,7 +44,9 @@ func compareDeadlines(t *testing.T, store *clickhouse.Reader, q reconcile.Query,
 			case want && x.passed <= deadline && overlaps(journalGaps, x.stored, deadline):
 				counts.excused++
 			default:
-				t.Errorf("%s, within %v: the rule says missed: %v for %+v\n%+v", q.Topic, within, missed, x, lifecycle(rows, x.id, trail.Coverage{}).Settlements)
+				life := lifecycle(rows, x.id, trail.Coverage{})
+				t.Errorf("%s, within %v: the rule says missed: %v for %+v\n%+v\n%+v\n%+v", q.Topic, within, missed, x, life.Messages,
+					life.Deliveries, life.Settlements)
 			}
 		}
 	}
@@ -90,8 +92,11 @@ func timelinesOf(rows *derivetest.Rows, q *reconcile.Query) (all []timeline) {
 				continue
 			}
 			x.passed = min(x.passed, s.AtMicros)
-			if verdict.Of(*m, asOf(life, s.AtMicros), []inspect.Group{group}, s.AtMicros/1000)[0].State == verdict.Consumed {
-				x.consumed = min(x.consumed, s.AtMicros)
+			for _, k := range life.Messages {
+				if k.In(s.Broker, s.Topic, s.QueueID, s.From, s.To) && k.Position <= s.Position &&
+					verdict.Of(*m, asOf(life, &k, s.Position), []inspect.Group{group}, s.AtMicros/1000)[0].State == verdict.Consumed {
+					x.consumed = min(x.consumed, s.AtMicros)
+				}
 			}
 		}
 		all = append(all, x)
@@ -99,12 +104,13 @@ func timelinesOf(rows *derivetest.Rows, q *reconcile.Query) (all []timeline) {
 	return all
 }
 
-// asOf returns the records of a lifecycle up to the time of a settlement, which is rounded down to milliseconds.
-func asOf(life trail.Lifecycle, at int64) trail.Lifecycle {
+// asOf returns a lifecycle up to the acknowledgment of a copy, by log position, because the leaders' clocks differ. One failure can
+// leave two retries. A verdict follows the newer one, but either meets the deadline, so asOf leaves out the copy's twins.
+func asOf(life trail.Lifecycle, acked *trail.Message, position int64) trail.Lifecycle {
 	life.Messages = slices.DeleteFunc(slices.Clone(life.Messages), func(m trail.Message) bool {
-		return m.Owner() != "" && m.AppendedMicros/1000 > at/1000 // the original stays, because the next leader's clock may be behind
+		twin := acked.Owner() != "" && m.Destination() == acked.Topic && m.ReconsumeTimes == acked.ReconsumeTimes && m.Position != acked.Position
+		return m.Position > position || twin
 	})
-	life.Deliveries = slices.DeleteFunc(slices.Clone(life.Deliveries), func(d trail.Delivery) bool { return d.SentMicros > at+fate.ClockSlack })
-	life.Settlements = slices.DeleteFunc(slices.Clone(life.Settlements), func(s trail.Settlement) bool { return s.AtMicros > at })
+	life.Settlements = slices.DeleteFunc(slices.Clone(life.Settlements), func(s trail.Settlement) bool { return s.Position > position })
 	return life
 }

@@ -1,4 +1,4 @@
-package previewtest
+package previews
 
 import (
 	"log/slog"

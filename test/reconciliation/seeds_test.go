@@ -1,6 +1,6 @@
 //go:build !exhaustive
 
-package reconciletest
+package reconciliation
 
 // usualSeeds is the number of seeds that TestMatchesSimulator runs by default.
 const usualSeeds = 6

@@ -1,6 +1,6 @@
 //go:build integration
 
-package reconciletest
+package reconciliation
 
 import (
 	"fmt"

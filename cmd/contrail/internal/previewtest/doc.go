@@ -1,2 +1,0 @@
-// Package previewtest has only tests. They compare package preview with the real broker, which it may not import.
-package previewtest

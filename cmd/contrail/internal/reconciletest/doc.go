@@ -1,3 +1,0 @@
-// Package reconciletest has only tests. They run package reconcile against the real trail, from the simulator's logs and
-// journals through package derive to ClickHouse. No lower directory may import all of those.
-package reconciletest
