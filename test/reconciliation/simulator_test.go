@@ -66,7 +66,7 @@ func TestMatchesSimulator(t *testing.T) {
 				_, statement, all := run(t, store, q)
 				compareReview(t, store, q, all)
 				compare(t, a, statement, all, derived)
-				compareDeadlines(t, store, q, derived, &deadlines)
+				defer compareDeadlines(t, store, q, derived, &deadlines) // it has the rows written that the others read from memory
 				if !losesLog(seed) {
 					whole.add(a, all)
 				}
