@@ -109,8 +109,9 @@ func (r *Reconciliation) countGap(q *queue, offset int64, m *mark) *trail.Gap {
 			return gap
 		}
 	}
-	// The log has the end of each lease, except that an ordered pop returns the same copy again without a record there.
-	if h.Popped && !r.query.Ordered {
+	// The log has the end of each lease, except that an ordered pop returns the same copy again without a record there. A
+	// further ack may belong to a delivery that the journal has lost.
+	if h.Popped && !r.query.Ordered && h.Acks <= max(h.Least, 1) {
 		return q.log.between(from, until)
 	}
 	return first(q.log.between(from, until), q.journal.between(from, until))

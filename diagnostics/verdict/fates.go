@@ -31,7 +31,12 @@ func (f *facts) fate() fate.Fate {
 	c := f.copyOf(&f.m)
 	// If the oldest known copy is a retry, the records of the one that was sent are missing.
 	c.HandledBefore = f.copies.base.Owner() != "" || slices.ContainsFunc(f.copies.all, func(k *trail.Message) bool {
-		return k.Position != f.m.Position && !k.Hidden() && f.copyOf(k).History().Most > 0
+		if k.Position == f.m.Position || k.Hidden() {
+			return false
+		}
+		earlier := f.copyOf(k)
+		earlier.UnreadAt = f.life.UnreadMicros(k, f.g.Name)
+		return earlier.History().Most > 0
 	})
 	state := fate.Queue{Reader: f.reader, Now: f.now * 1000, Committed: -1, Online: f.g.Online, Unrelated: f.unrelated(),
 		Removal: f.removal}

@@ -7,8 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 func describe(o *reconcile.Outcome) string {
@@ -310,5 +313,42 @@ func TestMessagesNameTheirConsumer(t *testing.T) {
 		if got != want {
 			t.Errorf("consumer %q: got %q, want %q", consumer, got, want)
 		}
+	}
+}
+
+// A second ack of a popped message, whose delivery is in a gap, leaves open how often it was consumed.
+func TestSecondAckInAGap(t *testing.T) {
+	f := newFixture()
+	m := f.send("twice")
+	f.deliver(m, byGRPC)
+	f.settle(m, "acknowledged")
+	f.shipped = append(f.shipped, trail.Shipped{Node: "n1", Broker: "a", Source: trail.SourceJournal, FromMicros: f.now, ToMicros: f.tick(), NotRecorded: 1})
+	f.settle(m, "acknowledged")
+	store, q := f.open(t)
+	if _, _, all := run(t, store, q); describe(&all[0].Outcome) != "unknown uncounted 1 hole" {
+		t.Errorf("got %s", describe(&all[0].Outcome))
+	}
+}
+
+// A commit after retention has deleted a copy does not show that its consumer has stopped retrying it locally.
+func TestEarlierCopyDeletedBeforeItsCommit(t *testing.T) {
+	f := newFixture()
+	deleted := func(m trail.Message) {
+		f.Happenings = append(f.Happenings, trail.Event{AtMicros: f.tick(), Kind: trail.DeletedUnread, Topic: m.Topic, Group: "billing",
+			Detail: map[string]string{trail.DetailCode: trail.UnreadDeleted, trail.DetailBroker: "a", "queue": "0", "firstOffset": "0", "lastOffset": "0"}})
+	}
+	f.step = 100_000
+	m := f.send("gone")
+	f.deliver(m)
+	f.settle(m, "sent-back")
+	retry := f.retry(m, retryTopic)
+	deleted(m)
+	f.settle(m, "acknowledged")
+	deleted(retry)
+	store, q := f.open(t)
+	life, err := store.Lifecycle(t.Context(), "gone")
+	must(t, err)
+	if v := verdict.Of(m, life, []inspect.Group{q.Group}, f.now/1000+60_000)[0]; v.State != verdict.Unknown || v.Because != fate.ThenDeleted {
+		t.Errorf("got %s (%s)", v.State, v.Because)
 	}
 }

@@ -45,6 +45,7 @@ type History struct {
 	Doubt       string
 
 	Deliveries int  // number of Received events
+	Acks       int  // number of Acknowledged events
 	Popped     bool // the copy is acknowledged individually rather than by an offset
 
 	// Ack is the latest acknowledgment by a client that had received the copy, and Acked is that delivery.
@@ -86,7 +87,7 @@ func (c *Copy) History() (h History) {
 		if e.Kind != Acknowledged {
 			continue
 		}
-		h.Committed = *e
+		h.Committed, h.Acks = *e, h.Acks+1
 		if d := c.acknowledges(e); d != nil {
 			// Commits that race with each other can pass a copy several times for one delivery.
 			if h.Least == 0 || d.At > h.Acked.At {
