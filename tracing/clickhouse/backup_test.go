@@ -32,6 +32,11 @@ func TestRestore(t *testing.T) {
 			}
 			b.Message(&m)
 		}
+		for i, after := range []int64{0, 2e8} { // broker-c was removed before the chosen time, and broker-d added after it
+			m := testMessage(all + i)
+			m.Broker, m.AppendedMicros = []string{"broker-c", "broker-d"}[i], at+after
+			b.Message(&m)
+		}
 		b.Delivery(&first)
 		b.Delivery(&later)
 		b.Settlement(&someSettlement)
@@ -54,7 +59,7 @@ func TestRestore(t *testing.T) {
 		}
 		r.Close()
 	}
-	messages := uint64(0)
+	messages := uint64(1) // that of broker-c
 	for i := range all {
 		if i%3 == 0 || i < kept {
 			messages++
