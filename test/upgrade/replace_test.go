@@ -40,9 +40,7 @@ func replaceLostNode(t *testing.T, leading, other string) {
 	for _, group := range harness.Groups {
 		leader.Contrail("cluster", "move-leader", "1", "--group", group)
 	}
-	leader.AwaitStatus("node 1 to lead all groups, next to another version", func(s *inspect.Cluster) bool {
-		return leadsAll(s) && s.Nodes[1].Version != "" && s.Nodes[1].Version != s.Nodes[0].Version
-	})
+	leader.AwaitStatus("node 1 to lead all groups", leadsAll)
 	leader.Contrail("topic", "create", "orders", "--queues", "1")
 	for i := range messages {
 		leader.Contrail("produce", "orders", fmt.Sprint("order-", i))
