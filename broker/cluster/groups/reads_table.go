@@ -17,7 +17,6 @@ type Args struct {
 	Queue             int32
 	From, To          int64 // offsets, log positions or times in Unix ms
 	Limit             int
-	Readers           map[string][]string // consumer groups by topic
 }
 
 // The reads of the console, the metrics and the alerts. A lookup returns a list of at most one element.

@@ -95,7 +95,9 @@ func (r replica) Topics(ctx context.Context) ([]inspect.Topic, error) {
 
 func (r replica) Route(retired bool) {
 	r.b.Svc.Members.Retired.Store(retired)
-	r.b.Registrar.Load().Refresh()
+	if reg := r.b.Registrar.Load(); reg != nil { // a standby has no routes
+		reg.Refresh()
+	}
 }
 
 func (r replica) Barrier(ctx context.Context) error {

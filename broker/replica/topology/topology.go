@@ -285,13 +285,3 @@ func (p Topology) DrainDone(node uint64) Topology {
 	}
 	return n
 }
-
-// Leader returns the first candidate that is a voter and is not drained, or 0 if there is none.
-func (p Topology) Leader(voters []uint64, candidates ...uint64) uint64 {
-	for _, id := range candidates {
-		if _, drained := p.Drained[id]; !drained && slices.Contains(voters, id) {
-			return id
-		}
-	}
-	return 0
-}

@@ -77,17 +77,13 @@ func mustOK(p Topology, err error) Topology {
 
 func errorOf(_ Topology, err error) error { return err }
 
-func TestDrainedNodeIsNotChosenAsLeader(t *testing.T) {
-	p := mustOK(Topology{}.Drain(threeNodes, 2, 0, 1))
-	if got := p.Leader([]uint64{1, 2, 3}, 2, 3, 1); got != 3 {
-		t.Errorf("Leader = %d, want 3", got)
+func TestReplacementFollowsTheChain(t *testing.T) {
+	p := mustOK(mustOK(Topology{}.Drain(threeNodes, 1, 2, 1)).Drain(threeNodes, 2, 3, 1))
+	if got := []uint64{p.Replacement(1), p.Replacement(2), p.Replacement(3)}; got[0] != 3 || got[1] != 3 || got[2] != 0 {
+		t.Errorf("replacements = %v, want 3, 3 and none", got)
 	}
-	if got := p.Leader([]uint64{2}, 2, 1); got != 0 {
-		t.Errorf("Leader = %d for a group on the drained node only, want 0", got)
-	}
-	p = mustOK(p.Undrain(threeNodes, 2))
-	if got := p.Leader([]uint64{1, 2, 3}, 2, 3); got != 2 {
-		t.Errorf("Leader after Undrain = %d, want 2", got)
+	if got := mustOK(p.Undrain(threeNodes, 2)).Replacement(1); got != 2 {
+		t.Errorf("after Undrain, the replacement is %d, want 2", got)
 	}
 }
 

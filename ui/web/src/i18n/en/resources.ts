@@ -81,6 +81,7 @@ export const overview = {
   changeKinds: {
     'add-group': 'new broker group',
     'retire-group': 'retired broker group',
+    members: 'replicas',
     drain: 'drain',
   } as Record<string, string>,
   changeStates: { running: 'in progress', done: 'done', failed: 'failed, retrying' } as Record<string, string>,

@@ -73,6 +73,7 @@ export const overview: typeof en.overview = {
   changeKinds: {
     'add-group': '新增 Broker 组',
     'retire-group': 'Broker 组停写',
+    members: '副本变更',
     drain: '排空节点',
   } as Record<string, string>,
   changeStates: { running: '进行中', done: '完成', failed: '失败，将重试' } as Record<string, string>,
