@@ -13,7 +13,6 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-
 const (
 	drainInterval   = 200 * time.Millisecond
 	transferTimeout = 3 * time.Second // how long a stopping node waits for leadership transfers

@@ -12,8 +12,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-
-
 // retentionGrace is how long after its start a node does not report that retention is paused. Every start pauses it
 // briefly.
 const retentionGrace = 15 * time.Second
