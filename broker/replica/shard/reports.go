@@ -209,10 +209,24 @@ func (s *reporting) transferIfUnfit() {
 	}
 }
 
-// yields reports whether this leader must not form an entry, because its clock is wrong and another replica can take
-// over. Timestamps never decrease, so one entry from the future would fire timers and expire lite topics for good.
+// yields reports whether this leader must not form an entry, because its clock is unchecked, or is wrong and another replica
+// can take over. Timestamps never decrease, so one entry from the future would fire timers and expire lite topics for good.
 func (s *reporting) yields(now time.Time) bool {
-	return len(s.reports) > 1 && s.clock.clockError(now) > 0 && (s.leaderTicks < successorTicks || s.successor() != 0)
+	if !s.hasHeardAnother() {
+		return s.expectsFirstReport()
+	}
+	return s.clock.clockError(now) > 0 && (s.leaderTicks < successorTicks || s.successor() != 0)
+}
+
+func (s *reporting) hasHeardAnother() bool {
+	return len(s.reports) > 1 || len(s.reports) == 1 && s.reports[s.id] == nil
+}
+
+// expectsFirstReport reports whether this replica has only just started, and so could not compare its clock yet. A pending transfer
+// can make it the leader that early. The wait is limited, because the earliest releases send no reports.
+func (s *reporting) expectsFirstReport() bool {
+	exchangesReports := s.opts.PeerMessage != nil && !s.opts.Mirror
+	return exchangesReports && len(s.conf.GetVoters()) > 1 && s.ticks < successorTicks
 }
 
 // mayLackMessages reports whether another replica may have messages that this one has lost or deleted.
