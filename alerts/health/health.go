@@ -119,7 +119,7 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 		case m.State == "unknown":
 			inSync++ // the leader has not reported yet, so a failure must not be assumed either
 			a.add(inspect.Unknown, "replica-unknown", m.ID, g.Name)
-		case cannotStore(node.Status): // it does not catch up by itself, and its node's problem says why
+		case node.Status.Fitness() == inspect.CannotStore: // it does not catch up by itself, and its node's problem says why
 		case node.Reachable:
 			a.apply("member-out-of-sync", a.ofGroup(inspect.BrokerGroup{Leader: g.Leader, Members: []inspect.BrokerMember{m}}), m.ID, g.Name)
 		}
@@ -127,11 +127,6 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 	if inSync < voters && inSync <= voters/2+1 {
 		a.add(inspect.Warning, "no-redundancy", 0, g.Name, "inSync", inSync, "replicas", voters)
 	}
-}
-
-// cannotStore reports whether a node is known to have a fault that stops its logs.
-func cannotStore(s *inspect.NodeStatus) bool {
-	return s != nil && (s.Stopped != "" || slices.Contains([]string{inspect.UnfitDisk, inspect.UnfitStuck, inspect.UnfitInodes}, s.Unfit))
 }
 
 func (a *assessment) checkSite() {

@@ -88,7 +88,7 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 	if earlier.Pending() && earlier.Add == add && earlier.Remove == remove {
 		return nil
 	}
-	if st := s.store.Shard.Status(); earlier.Add != 0 && !next.Cancels(earlier) && st.Responds(earlier.Add) {
+	if st := s.store.Shard.Status(); earlier.Add != 0 && !next.Cancels(earlier) && canCatchUp(&st, earlier.Add) {
 		return core.Reject(core.CodeSystemBusy, "another change of the replicas of broker group %s is in progress",
 			s.store.Opts.Broker)
 	}
@@ -105,6 +105,12 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 	}
 	s.progress(inspect.Running, journal.ReplicasChanging, next)
 	return nil
+}
+
+// canCatchUp reports whether a new replica responds and can store the log.
+func canCatchUp(st *shard.Status, id uint64) bool {
+	p, _ := st.Peer(id)
+	return st.Responds(id) && !p.Full
 }
 
 // awaitEarlier gives an earlier request finishTimeout to end, unless next cancels it, and returns it if it has not. A client may see

@@ -252,8 +252,8 @@ stop-loses-majority:
   en: "{group} would lose its majority (other replicas that can vote: {left}; needed: {needed})."
   zh: "{group} 将失去多数派（其他可投票的副本：{left}；需要：{needed}）。"
 stop-loses-majority.next:
-  en: "Wait until its other replicas run and have caught up."
-  zh: "请等待它的其他副本恢复运行并追平。"
+  en: "Wait until its other replicas run, can store messages and have caught up."
+  zh: "请等待它的其他副本恢复运行、能够存储消息并追平。"
 stop-too-few-replicas:
   en: "{group} has fewer than three replicas, so every stop interrupts it."
   zh: "{group} 的副本少于三个，任何停机都会使其中断。"

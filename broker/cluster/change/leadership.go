@@ -27,6 +27,9 @@ func (e *Executor) Balance(stopping bool) {
 		step := plan.Next(s, plan.Led{Group: name, Leaving: stopping}).Step
 		if r := e.replica(name); e.transfers[name].Due(s.Now, step.After, step.Action == plan.Transfer) && r != nil {
 			e.Log.Info("transferring leadership", "broker", name, "to", step.To)
+			if step.Unfit != "" {
+				r.Record(journal.NewEvent(journal.LeaderUnfit, "replica", step.To, "reason", shard.UnfitNode+": "+step.Unfit))
+			}
 			r.Transfer(step.To)
 		}
 	}

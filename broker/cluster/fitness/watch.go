@@ -10,6 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 )
 
@@ -77,6 +78,7 @@ func (o *Options) apply(unfit string, now time.Time) {
 	s.SetUnfit(unfit, now)
 	for _, b := range s.All() {
 		b.Svc.Shard().SetNodeUnfit(unfit != "")
+		b.Svc.Shard().SetCannotStore(inspect.FitnessOf(unfit) == inspect.CannotStore)
 		if s.Net != nil {
 			o.route(b, unfit != "")
 		}

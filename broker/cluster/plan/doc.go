@@ -6,7 +6,7 @@
 //
 //   - A replica is removed only together with or after the promotion of its replacement, and only if most of the new voters respond.
 //   - A learner that no goal needs is removed.
-//   - Leadership goes only to a voter that has caught up, and never to a node that is stopping or cannot work.
+//   - Leadership goes only to a voter that has caught up, and never to a node that is stopping or cannot store.
 //   - A broker group is removed only after a check during which it rejected writes, and it accepts writes again only after the topology
 //     has ruled that removal out. Timeouts decide when that happens, but never whether it is safe.
 package plan

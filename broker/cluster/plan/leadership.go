@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
@@ -16,14 +15,13 @@ const (
 	// NameRefresh is the time within which they learn a host name's new address. Kubernetes' DNS server and Java each
 	// cache the old one for 30 s.
 	NameRefresh = 65 * time.Second
-
-	never = time.Duration(math.MaxInt64)
 )
 
 // Led is the goal that the right node leads a broker group. Only the current leader can do anything about it.
 type Led struct {
 	Group string
-	// Leaving is set if this node is about to stop, so that any successor is better than an election.
+	// Leaving is set if this node is about to stop, so that even a successor that is drained, short of something or still
+	// unknown to clients is better than an election.
 	Leaving bool
 }
 
@@ -32,24 +30,54 @@ func (goal Led) next(s *State) Decision {
 	if g == nil || !g.Raft.Leads {
 		return Decision{}
 	}
-	voters := g.Raft.Members.Voters
-	unusable := func(id uint64) bool { return !g.Raft.CanLead(id) || s.usableIn(id) > 0 }
+	unusable := func(id uint64) bool { return !canTakeOver(&g.Raft, id) || s.usableIn(id) > 0 }
 	var to uint64
-	switch {
-	case goal.Leaving || s.cannotWork(s.Self):
-		to = s.successor(g)
-	case s.givesUp(g, s.Self): // any usable node is better than this one
-		to = s.preferred(g, slices.DeleteFunc(slices.Clone(voters), unusable))
-	default:
-		if to = s.preferred(g, voters); unusable(to) {
+	switch own := s.standing(g, s.Self); {
+	case goal.Leaving:
+		to = s.successor(g, barred)
+	case own == willing:
+		to = s.preferred(g, g.Raft.Members.Voters)
+		if !g.Raft.CanLead(to) || s.standing(g, to) != willing || unusable(to) {
 			return Decision{}
 		}
 		return take(Step{Action: Transfer, Group: g.Name, To: to, After: s.Times.Settled})
+	case own == unwanted: // it serves its clients well, so it can wait for the best successor
+		to = s.preferred(g, slices.DeleteFunc(s.heirs(g), unusable))
+	default:
+		to = s.successor(g, own)
 	}
 	if to == 0 {
 		return s.leaderStays(g)
 	}
-	return take(Step{Action: Transfer, Group: g.Name, To: to})
+	return take(Step{Action: Transfer, Group: g.Name, To: to, Unfit: s.status(s.Self).Unfit})
+}
+
+// A standing says how suitable a node is as a group's leader; less is better. Except on its way back to the preferred leader,
+// leadership moves only to a better standing, so it cannot go in circles.
+type standing int
+
+const (
+	willing          standing = iota
+	short                     // see inspect.Short
+	unwanted                  // see givesUp
+	unwantedAndShort          // both
+	barred                    // it is stopping, or cannot store
+)
+
+func (s *State) standing(g *Group, id uint64) standing {
+	p, _ := g.raft().Peer(id)
+	isShort := s.fitness(id) == inspect.Short || p.Unfit == shard.UnfitNode // the replica's report is the more recent one
+	switch {
+	case s.fitness(id) == inspect.CannotStore || s.status(id).StoppingSince != 0:
+		return barred
+	case s.givesUp(g, id) && isShort:
+		return unwantedAndShort
+	case s.givesUp(g, id):
+		return unwanted
+	case isShort:
+		return short
+	}
+	return willing
 }
 
 // givesUp reports whether the operator wants a node not to lead a group.
@@ -82,8 +110,6 @@ func (s *State) inTurn(g *Group, except uint64, voters []uint64) []uint64 {
 // usableIn returns the time until routes may send clients to another node.
 func (s *State) usableIn(id uint64) time.Duration {
 	switch n := s.node(id); {
-	case s.status(id).StoppingSince != 0, s.cannotWork(id):
-		return never
 	case n.Status == nil && !n.Outdated: // it is still starting
 		return NameRefresh
 	case n.Outdated || !slices.Contains(s.Named, id):
@@ -93,37 +119,48 @@ func (s *State) usableIn(id uint64) time.Duration {
 	}
 }
 
-// successor returns the node that takes over a group that this one cannot keep, or 0. It may be drained, or unknown to clients.
-func (s *State) successor(g *Group) uint64 {
-	st := &g.Raft
-	candidates := slices.DeleteFunc(s.inTurn(g, s.Self, st.Members.Voters), func(id uint64) bool {
-		return s.usableIn(id) == never || !st.CanLead(id) && !equallyFull(st, id)
+// successor returns the best node that can take over a group now and has a better standing than the given one, or 0.
+func (s *State) successor(g *Group, than standing) uint64 {
+	candidates := slices.DeleteFunc(s.inTurn(g, s.Self, g.Raft.Members.Voters), func(id uint64) bool {
+		return s.standing(g, id) >= than || !canTakeOver(&g.Raft, id)
 	})
 	if len(candidates) == 0 {
 		return 0
 	}
-	slices.SortStableFunc(candidates, func(a, b uint64) int { return cmp.Compare(s.usableIn(a), s.usableIn(b)) })
-	return candidates[max(0, slices.IndexFunc(candidates, func(id uint64) bool { return !s.givesUp(g, id) }))]
-}
-
-// equallyFull reports whether a replica lacks only the disk space to take over from a leader that lacks it too. Consumers
-// need a leader even when all disks are full.
-func equallyFull(st *shard.Status, id uint64) bool {
-	own, _ := st.Peer(st.ID)
-	p, _ := st.Peer(id)
-	allFull := !slices.ContainsFunc(st.Peers, func(p shard.Peer) bool { return st.CanLead(p.ID) })
-	return st.Leads && own.Full && allFull && !p.Learner && p.Unfit == "" && p.CaughtUp(st.Commit)
-}
-
-// hasSuccessor reports whether another voter can take over from the leader, at the latest when it has caught up.
-func (s *State) hasSuccessor(g *Group) bool {
-	st := g.raft()
-	return slices.ContainsFunc(st.Members.Voters, func(id uint64) bool {
-		p, _ := st.Peer(id)
-		fit := !s.isDown(id) && !s.cannotWork(id) && !p.Full && p.Unfit == ""
-		return id != g.Leader && fit && !s.givesUp(g, id)
+	return slices.MinFunc(candidates, func(a, b uint64) int {
+		return cmp.Or(cmp.Compare(s.standing(g, a), s.standing(g, b)), cmp.Compare(s.usableIn(a), s.usableIn(b)))
 	})
 }
+
+// canTakeOver reports whether a replica could lead now, whatever its node's standing. It needs disk space, unless the leader and all other
+// candidates lack that too, because consumers need a leader even when all disks are full.
+func canTakeOver(st *shard.Status, id uint64) bool {
+	isReady := func(p shard.Peer) bool { return p.ID != st.ID && !p.Learner && isSound(p) && p.CaughtUp(st.Commit) }
+	own, _ := st.Peer(st.ID)
+	allFull := own.Full && !slices.ContainsFunc(st.Peers, func(p shard.Peer) bool { return isReady(p) && !p.Full })
+	p, _ := st.Peer(id)
+	return isReady(p) && (!p.Full || allFull)
+}
+
+// isSound reports whether a replica has no fault of its own, such as missing messages. The shard would pass its leadership on.
+func isSound(p shard.Peer) bool { return p.Unfit == "" || p.Unfit == shard.UnfitNode }
+
+// heirs returns the best voters that can take over from an unwanted leader, at the latest when they have caught up.
+func (s *State) heirs(g *Group) []uint64 {
+	st := g.raft()
+	for _, wanted := range []standing{willing, short} {
+		found := slices.DeleteFunc(slices.Clone(st.Members.Voters), func(id uint64) bool {
+			p, _ := st.Peer(id)
+			return id == g.Leader || s.isDown(id) || p.Full || !isSound(p) || s.standing(g, id) != wanted
+		})
+		if len(found) > 0 {
+			return found
+		}
+	}
+	return nil
+}
+
+func (s *State) hasSuccessor(g *Group) bool { return len(s.heirs(g)) > 0 }
 
 // leaderStays explains why a group is still led by a node that should give it up.
 func (s *State) leaderStays(g *Group) Decision {

@@ -49,6 +49,7 @@ type Step struct {
 	Group    string
 	To       uint64
 	After    time.Duration
+	Unfit    string // with Transfer: why this node cannot work, or ""
 	Members  shard.MemberChange
 	Change   inspect.ClusterChange
 	Progress inspect.ChangeProgress

@@ -71,6 +71,18 @@ func down(id uint64) func(*State) {
 
 func failed(id uint64) func(*State) { return func(s *State) { s.Nodes[id-1].Status.Stopped = "EIO" } }
 
+// unfit gives nodes a cause, which their replicas report too.
+func unfit(cause string, ids ...uint64) func(*State) {
+	return func(s *State) {
+		for _, id := range ids {
+			s.Nodes[id-1].Status.Unfit = cause
+			peer(id, func(p *shard.Peer) { p.Unfit = shard.UnfitNode })(s)
+		}
+	}
+}
+
+func crowded(ids ...uint64) func(*State) { return unfit(inspect.UnfitConnections, ids...) }
+
 func drain(id, by uint64) func(*State) {
 	return func(s *State) { s.Topology.Drained[id] = topology.Drain{By: by} }
 }
@@ -105,6 +117,9 @@ func TestReplicas(t *testing.T) {
 		"the replacement is down":     {changes{down(4), drain(3, 4)}, 0, 0, 0, "replacement-unusable"},
 		"it dies as a learner":        {changes{members(three, 4), down(4), drain(3, 4)}, 0, 0, 0, "replacement-unusable"},
 		"it cannot work":              {changes{members(three, 4), failed(4), drain(3, 4)}, 0, 0, 0, "replacement-unusable"},
+		"it has no inodes":            {changes{unfit(inspect.UnfitInodes, 4), drain(3, 4)}, 0, 0, 0, "replacement-unusable"},
+		"it is only short":            {changes{down(3), crowded(4), drain(3, 4)}, 4, 0, 0, ""},
+		"a short one is promoted":     {changes{members(three, 4), down(3), crowded(4), drain(3, 4)}, 0, 4, 3, ""},
 		"another is chosen":           {changes{members(three, 4), down(4), drain(3, 5)}, 0, 0, 4, ""},
 		"it is replaced itself":       {changes{down(4), drain(3, 4), drain(4, 5)}, 5, 0, 0, ""},
 		"it dies as a voter":          {changes{members([]uint64{1, 2, 4}, 5), down(4), drain(3, 4), drain(4, 5)}, 0, 5, 4, ""},
@@ -147,25 +162,64 @@ func TestLed(t *testing.T) {
 		to      uint64
 		after   time.Duration
 	}{
-		"it is preferred":          {nil, false, 0, 0},
-		"another is":               {changes{prefer2}, false, 2, SettledFor},
-		"but cannot work":          {changes{prefer2, failed(2)}, false, 0, 0},
-		"but is stopping":          {changes{prefer2, stopping2}, false, 0, 0},
-		"but has just restarted":   {changes{prefer2, newAddress2}, false, 0, 0},
-		"but is being removed":     {changes{prefer2, requested(0, 2), func(s *State) { s.Groups[0].Raft.Members.Voters = []uint64{1, 2} }}, false, 0, 0},
-		"it is drained":            {changes{drain(1, 0), failed(2)}, false, 3, 0},
-		"it is being removed":      {changes{requested(0, 1)}, false, 2, 0},
-		"it cannot work":           {changes{failed(1)}, false, 2, 0},
-		"none can work":            {changes{failed(1), failed(2), failed(3)}, false, 0, 0},
-		"it stops":                 {changes{drain(2, 0)}, true, 3, 0},
-		"only a drained one runs":  {changes{drain(2, 0), down(3)}, true, 2, 0},
-		"all disks are full":       {changes{full(1), full(2), full(3)}, true, 2, 0},
-		"one disk has space":       {changes{full(1), full(2)}, true, 3, 0},
-		"only its own has space":   {changes{full(2), full(3)}, true, 0, 0},
-		"a learner never succeeds": {changes{members([]uint64{1}, 2)}, true, 0, 0},
+		"it is preferred":           {nil, false, 0, 0},
+		"another is":                {changes{prefer2}, false, 2, SettledFor},
+		"but cannot work":           {changes{prefer2, failed(2)}, false, 0, 0},
+		"but is stopping":           {changes{prefer2, stopping2}, false, 0, 0},
+		"but has just restarted":    {changes{prefer2, newAddress2}, false, 0, 0},
+		"but is being removed":      {changes{prefer2, requested(0, 2), func(s *State) { s.Groups[0].Raft.Members.Voters = []uint64{1, 2} }}, false, 0, 0},
+		"it is drained":             {changes{drain(1, 0), failed(2)}, false, 3, 0},
+		"it is being removed":       {changes{requested(0, 1)}, false, 2, 0},
+		"it cannot work":            {changes{failed(1)}, false, 2, 0},
+		"none can work":             {changes{failed(1), failed(2), failed(3)}, false, 0, 0},
+		"it stops":                  {changes{drain(2, 0)}, true, 3, 0},
+		"only a drained one runs":   {changes{drain(2, 0), down(3)}, true, 2, 0},
+		"all disks are full":        {changes{full(1), full(2), full(3)}, true, 2, 0},
+		"one disk has space":        {changes{full(1), full(2)}, true, 3, 0},
+		"only its own has space":    {changes{full(2), full(3)}, true, 0, 0},
+		"the preferred is short":    {changes{prefer2, crowded(2)}, false, 0, 0},
+		"it is short":               {changes{crowded(1), drain(2, 0)}, false, 3, 0},
+		"one other is stopping":     {changes{crowded(1), stopping2}, false, 3, 0},
+		"one other has restarted":   {changes{crowded(1), newAddress2}, false, 3, 0},
+		"all are short":             {changes{prefer2, crowded(1, 2, 3)}, false, 0, 0},
+		"short beats no inodes":     {changes{unfit(inspect.UnfitInodes, 1, 2), crowded(3)}, false, 3, 0},
+		"it stops, one is short":    {changes{crowded(2)}, true, 3, 0},
+		"it stops, both are short":  {changes{crowded(2, 3)}, true, 2, 0},
+		"it stops, none can store":  {changes{unfit(inspect.UnfitDisk, 2, 3)}, true, 0, 0},
+		"drained, both are short":   {changes{drain(1, 0), crowded(2, 3)}, false, 2, 0},
+		"drained, a fit one is due": {changes{drain(1, 0), newAddress2, crowded(3)}, false, 0, 0},
+		"a learner never succeeds":  {changes{members([]uint64{1}, 2)}, true, 0, 0},
 	} {
 		if got := Next(healthy(c.changes...), Led{"a", c.leaving}).Step; got.To != c.to || got.After != c.after {
 			t.Errorf("%s: to node %d after %v", name, got.To, got.After)
+		}
+	}
+}
+
+// In every combination of three nodes' conditions, leadership comes to rest, and moves at most once unless it returns to the preferred node.
+func TestLeadershipDoesNotGoInCircles(t *testing.T) {
+	conditions := []func(id uint64) changes{
+		func(uint64) changes { return nil },
+		func(id uint64) changes { return changes{crowded(id)} },
+		func(id uint64) changes { return changes{drain(id, 0)} },
+		func(id uint64) changes { return changes{drain(id, 0), crowded(id)} },
+		func(id uint64) changes { return changes{unfit(inspect.UnfitInodes, id)} },
+		func(id uint64) changes { return changes{func(s *State) { s.Nodes[id-1].Status.StoppingSince = 1 }} },
+	}
+	n := len(conditions)
+	for i := range n * n * n {
+		s := healthy(slices.Concat(conditions[i%n](1), conditions[i/n%n](2), conditions[i/n/n](3))...)
+		g := &s.Groups[0]
+		g.Preferred = 3
+		for moves := 0; ; moves++ {
+			step := Next(s, Led{"a", s.status(s.Self).StoppingSince != 0}).Step
+			if step.Action == "" {
+				break
+			}
+			if returns := step.To == g.Preferred && step.After > 0; moves > 1 || moves == 1 && !returns {
+				t.Fatalf("conditions %d, %d and %d: move %d, from %d to %d", i%n, i/n%n, i/n/n, moves+1, s.Self, step.To)
+			}
+			s.Self, g.Leader, g.Raft.ID, g.Raft.Lead = step.To, step.To, step.To, step.To
 		}
 	}
 }

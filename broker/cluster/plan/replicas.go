@@ -75,7 +75,7 @@ func (s *State) advance(g *Group, m move) Decision {
 		return s.unled(g)
 	case len(st.Members.Outgoing) > 0: // the leader leaves the joint configuration by itself
 		return hindered(inspect.Waits, "replicas-changing", "group", g.Name)
-	case m.to != 0 && (s.isDown(m.to) || s.cannotWork(m.to)):
+	case m.to != 0 && (s.isDown(m.to) || s.fitness(m.to) == inspect.CannotStore):
 		return s.targetUnusable(g, m)
 	}
 	var c shard.MemberChange

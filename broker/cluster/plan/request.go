@@ -35,7 +35,7 @@ func (r Request) next(s *State) Decision {
 			return hindered(inspect.Blocks, "replacement-has-replicas", "node", c.Node, "replacement", first, "by", c.By)
 		}
 	case inspect.Prefer:
-		if s.cannotWork(c.Node) {
+		if s.fitness(c.Node) != inspect.Fit {
 			return hindered(inspect.Blocks, "leader-cannot-work", "node", c.Node)
 		}
 	}

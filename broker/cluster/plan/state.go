@@ -88,11 +88,7 @@ func (s *State) status(id uint64) *inspect.NodeStatus {
 
 func (s *State) isDown(id uint64) bool { return !s.node(id).Reachable }
 
-// cannotWork reports whether a node runs, but says that it cannot serve clients or store their messages.
-func (s *State) cannotWork(id uint64) bool {
-	status := s.status(id)
-	return status.Unfit != "" || status.Stopped != "" // earlier releases report only the latter
-}
+func (s *State) fitness(id uint64) inspect.Fitness { return s.status(id).Fitness() }
 
 func (s *State) isDrained(id uint64) bool {
 	_, drained := s.Topology.Drained[id]

@@ -77,9 +77,9 @@ type tally struct {
 	reachable int
 	stopping  int // reachable, and told to stop
 	staying   int // reachable, and not due to stop before the node
-	voting    int // staying, and caught up
+	voting    int // staying, caught up, and able to store
 
-	full []string // the names of those that are staying, but cannot store new messages
+	full []string // the names of those that are staying, but have no space for new messages
 }
 
 func (goal Stop) count(s *State, g *Group) (t tally) {
@@ -108,7 +108,7 @@ func (goal Stop) count(s *State, g *Group) (t tally) {
 			t.full = append(t.full, n.Name)
 		}
 		reported := n.Status != nil || n.Outdated // the first releases report nothing, so the leader's view has to do
-		if reported && status.Stopped == "" && g.CaughtUp(m.ID, slices.Contains(status.Repairing, g.Name)) {
+		if reported && status.Fitness() != inspect.CannotStore && g.CaughtUp(m.ID, slices.Contains(status.Repairing, g.Name)) {
 			t.voting++
 		}
 	}

@@ -4,18 +4,6 @@ import (
 	"slices"
 )
 
-// Values of Node.Unfit.
-const (
-	UnfitLogFailed   = "log-failed" // see Node.Stopped
-	UnfitDisk        = "disk"       // the data directory cannot be written
-	UnfitStuck       = "stuck"      // a replica hangs, usually on its disk
-	UnfitInodes      = "inodes"
-	UnfitFiles       = "files" // file descriptors
-	UnfitMemory      = "memory"
-	UnfitConnections = "connections"
-	UnfitPorts       = "ports" // ephemeral ones
-)
-
 // Node describes one Contrail process. Its raft fields refer to the node's first broker group.
 type Node struct {
 	Cluster      string   `json:"cluster"`          // cluster name

@@ -50,7 +50,8 @@ func (s *membership) reportDiskSpace() {
 	}
 	if lead := s.node.Lead(); lead != 0 && lead != s.opts.ID {
 		body := []byte{0}
-		if s.hasSpaceToLead() && !s.reporting.unfitUnknownTo(lead) { // a full disk is what such a leader understands
+		feignsFull := s.reporting.cannotStore.Load() || s.reporting.unfitUnknownTo(lead) // every release understands a full disk
+		if s.hasSpaceToLead() && !feignsFull {
 			body[0] = 1
 		}
 		s.opts.PeerMessage(lead, PeerDiskSpace, body)

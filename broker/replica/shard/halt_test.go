@@ -5,40 +5,48 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 )
 
-func TestLeaderOnAnUnfitNodeHandsOver(t *testing.T) {
+// The planner moves the leadership off an unfit node, and needs to know which replicas are on one.
+func TestReplicasReportTheirUnfitNodes(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	first := n.awaitLeader()
-	n.run(2 * reportEvery)
-	n.members[first].SetNodeUnfit(true)
-	n.run(2 * reportEvery)
-	second := n.leader()
-	if second == first || second == 0 {
-		t.Fatalf("replica %d led on an unfit node, and now %d leads", first, second)
+	leader := n.awaitLeader()
+	follower := leader%3 + 1
+	n.members[leader].SetNodeUnfit(true)
+	n.members[follower].SetNodeUnfit(true)
+	n.run(4 * reportEvery)
+	if n.leader() != leader {
+		t.Fatalf("the shard has moved the leadership from %d to %d", leader, n.leader())
 	}
-	st := n.members[second].Status()
-	if p, _ := st.Peer(first); st.CanLead(first) || p.Unfit != UnfitNode || p.Full {
-		t.Errorf("the leader sees %+v", p)
+	st := n.members[leader].Status()
+	if p, _ := st.Peer(follower); st.CanLead(follower) || p.Unfit != UnfitNode || p.Full || st.Unfit != UnfitNode {
+		t.Errorf("the leader sees %+v", st)
 	}
-	if r := n.members[second].reporting.reports[first]; !r.whole() {
+	if r := n.members[leader].reporting.reports[follower]; !r.whole() {
 		t.Errorf("the report %+v would make an earlier release think that messages are missing", r)
 	}
-	for _, s := range n.members {
-		s.SetNodeUnfit(true)
+	n.members[follower].SetNodeUnfit(false)
+	n.run(2 * reportEvery)
+	if st := n.members[leader].Status(); !st.CanLead(follower) {
+		t.Errorf("after the recovery, the leader sees %+v", st)
+	}
+}
+
+func TestANodeThatCannotStoreIsNoSuccessor(t *testing.T) {
+	n := newTrio(t, 1, 2, 3)
+	leader := n.awaitLeader()
+	for id, s := range n.members {
+		s.SetNodeUnfit(id != leader)
+		s.SetCannotStore(id != leader)
 	}
 	n.run(2 * reportEvery)
-	last := n.awaitLeader()
-	term := n.members[last].Status().Term
-	n.run(20 * reportEvery)
-	if n.leader() != last || n.members[last].Status().Term != term {
-		t.Fatalf("all are unfit, and leadership went from %d (term %d) to %d", last, term, n.leader())
-	}
-	recovered := last%3 + 1
-	n.members[recovered].SetNodeUnfit(false)
-	n.run(4 * reportEvery)
-	if n.leader() != recovered {
-		t.Errorf("only replica %d is fit, but %d leads", recovered, n.leader())
+	n.ahead[leader] = time.Hour
+	n.run(minTransferInterval + 2*reportEvery)
+	st := n.members[leader].Status()
+	if p, _ := st.Peer(leader%3 + 1); !st.Leads || !p.Full || st.Admits != reserve.Sends {
+		t.Errorf("the leader has %+v", st)
 	}
 }
 

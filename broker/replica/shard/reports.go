@@ -67,6 +67,7 @@ type reporting struct {
 	peers           func() []Peer
 
 	nodeUnfit   atomic.Bool // any goroutine may set it
+	cannotStore atomic.Bool // likewise
 	unfit       string      // why this replica should not lead
 	ticks       int
 	leaderTicks int // ticks since this replica became the leader
@@ -142,9 +143,13 @@ func (s *reporting) whyUnfit(now time.Time) string {
 	return ""
 }
 
-// SetNodeUnfit sets whether this replica's node cannot work properly, for example for lack of file descriptors. The replica then
-// leads only if no other can. It is safe for concurrent use.
+// SetNodeUnfit sets whether this replica's node cannot work properly, for example for lack of file descriptors. A leader then
+// hands over to this replica only if no other can lead. It is safe for concurrent use.
 func (s *Shard) SetNodeUnfit(unfit bool) { s.reporting.nodeUnfit.Store(unfit) }
+
+// SetCannotStore sets whether the fault of an unfit node keeps it from storing messages. The replica then tells its leader that it has no
+// disk space, so that it is not even the last choice. It is safe for concurrent use.
+func (s *Shard) SetCannotStore(cannot bool) { s.reporting.cannotStore.Store(cannot) }
 
 // unfitUnknownTo reports whether this replica's node is unfit, and another replica runs a release that ignores that.
 func (s *reporting) unfitUnknownTo(id uint64) bool {
@@ -180,9 +185,6 @@ func (s *reporting) successor() uint64 {
 			return p.ID
 		}
 	}
-	if s.unfit == UnfitNode { // the others are no better
-		return 0
-	}
 	for _, p := range st.Peers {
 		if st.canLeadOnUnfitNode(p.ID) {
 			return p.ID
@@ -196,11 +198,9 @@ func (s *reporting) successor() uint64 {
 	return 0
 }
 
+// transferIfUnfit hands over if the replica itself has a fault. For a fault of its node, package plan chooses the successor.
 func (s *reporting) transferIfUnfit() {
-	if s.leaderTerm == 0 || s.unfit == "" || s.node.Transferring() {
-		return
-	}
-	if s.unfit == UnfitNode && s.leaderTicks < successorTicks { // it does not know yet whose disk is full
+	if s.leaderTerm == 0 || s.unfit == "" || s.unfit == UnfitNode || s.node.Transferring() {
 		return
 	}
 	if to := s.successor(); to != 0 {
