@@ -34,6 +34,19 @@ type Inspect struct {
 
 // Node describes this process. The caller adds the frontends' figures, such as connection counts.
 func (s *Inspect) Node() inspect.Node {
+	n := s.NodeWithoutDisk()
+	n.DiskTotal, n.DiskFree = s.DiskUsage()
+	return n
+}
+
+// DiskUsage returns the size of the log's file system and the free space on it, or zeros. It hangs if the disk does.
+func (s *Inspect) DiskUsage() (total, free int64) {
+	total, free, _ = s.store.Opts.FS.Usage(s.store.Opts.Dir)
+	return total, free
+}
+
+// NodeWithoutDisk returns Node without the results of DiskUsage.
+func (s *Inspect) NodeWithoutDisk() inspect.Node {
 	o, log := &s.store.Opts, s.store.Shard.Log()
 	mode := "page-cache"
 	if o.Durable {
@@ -52,7 +65,6 @@ func (s *Inspect) Node() inspect.Node {
 	}
 	f := s.counted()
 	n.MessagesIn, n.MessagesOut, n.BytesIn, n.BytesOut = f.MessagesIn, f.MessagesOut, f.BytesIn, f.BytesOut
-	n.DiskTotal, n.DiskFree, _ = o.FS.Usage(o.Dir)
 	if err := s.store.Shard.Failed(); err != nil {
 		n.Stopped = err.Error()
 	}

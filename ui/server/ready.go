@@ -31,10 +31,13 @@ func (s *Server) readyz(c echo.Context) error {
 	if n.Site.IsStandby() { // it must stay reachable when the primary is lost
 		return c.String(http.StatusOK, "standby\n")
 	}
-	// The checks that steer clients keep an unfit node while no other is better, because it still serves those that it has.
-	steers := external || asksFor(c, "caughtUp")
-	if n.Unfit != "" && (!steers || s.o.Cluster != nil && anotherIsFit(s.o.Cluster.Cluster())) {
+	// A node keeps its clients while no other is better, because it still serves them. Only monitoring always hears that it cannot store.
+	fitness, steers := inspect.FitnessOf(n.Unfit), external || asksFor(c, "caughtUp")
+	if fitness == inspect.CannotStore && !steers || fitness != inspect.Fit && inspect.AnyFitter(s.alternatives(external), fitness) {
 		return c.String(http.StatusServiceUnavailable, "this node cannot work properly ("+n.Unfit+"); see contrail cluster status\n")
+	}
+	if external && s.o.ExternalFull != nil && s.o.ExternalFull() && slices.ContainsFunc(s.alternatives(external), isFit) {
+		return c.String(http.StatusServiceUnavailable, "this node has no room for more external clients\n")
 	}
 	for _, g := range n.Groups { // a follower is ready too, because it forwards requests to the leader
 		if g.Elsewhere { // restarting this node would neither help that group nor harm it
@@ -64,12 +67,21 @@ func (s *Server) readyz(c echo.Context) error {
 	return c.String(http.StatusOK, "ready\n")
 }
 
-// anotherIsFit reports whether some node can take the clients of this one, which is unfit.
-func anotherIsFit(c inspect.Cluster) bool {
-	return c.Health != nil && slices.ContainsFunc(c.Health.Nodes, func(n inspect.NodeHealth) bool {
-		return n.ID != c.Node && n.Status != nil && n.Status.Unfit == "" && n.Status.Stopped == "" && n.Status.StoppingSince == 0
+// alternatives returns the other nodes, or only those that take external clients.
+func (s *Server) alternatives(external bool) []inspect.NodeHealth {
+	if s.o.Cluster == nil {
+		return nil
+	}
+	c := s.o.Cluster.Cluster()
+	if standalone := c.Node == 0; standalone || c.Health == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.Health.Nodes), func(n inspect.NodeHealth) bool {
+		return n.ID == c.Node || external && (n.Status == nil || n.Status.ExternalLeaders == 0)
 	})
 }
+
+func isFit(n inspect.NodeHealth) bool { return n.Status != nil && n.Status.Fitness() == inspect.Fit }
 
 // safeToStop responds with success if this node can stop now. Unlike the other checks, it depends on the other nodes, so
 // it is for scripts: a load balancer that used it would drop all nodes when one is down.
@@ -134,7 +146,7 @@ func betterConnected(groups []inspect.BrokerGroup, cluster func() inspect.Cluste
 		return ""
 	}
 	for _, n := range health.Nodes {
-		if s := n.Status; s != nil && s.Stopped == "" && s.Unfit == "" && s.ExternalLeaders > known && n.ReportedAt > lostAt+leaderNewsDelay.Milliseconds() {
+		if s := n.Status; isFit(n) && s.ExternalLeaders > known && n.ReportedAt > lostAt+leaderNewsDelay.Milliseconds() {
 			return n.Name
 		}
 	}

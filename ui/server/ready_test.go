@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/ui/server/call"
 )
 
 func TestBetterConnectedNode(t *testing.T) {
@@ -51,22 +52,50 @@ func TestReplicaUnderRepairHasNotCaughtUp(t *testing.T) {
 	}
 }
 
-// Without another node that is fit, only monitoring hears of the problem, so that the node keeps the clients that it has.
+// besideNode is the cluster of node 1, whose only other node has the given status.
+type besideNode struct {
+	clusterSource
+	other *inspect.NodeStatus
+}
+
+type clusterSource = call.Cluster
+
+func (b besideNode) Cluster() inspect.Cluster {
+	nodes := []inspect.NodeHealth{{ID: 1, Status: &inspect.NodeStatus{ExternalLeaders: 1}}, {ID: 2, Status: b.other}}
+	return inspect.Cluster{Node: 1, Health: &inspect.ClusterHealth{Nodes: nodes}}
+}
+
+// A node fails a check only in favor of a better one, so that a cause that all nodes share leaves them in service.
 func TestUnfitNodeIsNotReady(t *testing.T) {
-	c := newConsole(t, nil)
-	c.broker.mu.Lock()
-	c.broker.node.Unfit = inspect.UnfitFiles
-	c.broker.mu.Unlock()
-	for query, want := range map[string]int{"": 503, "caughtUp": 200} {
-		if w := c.get(t, "/readyz?"+query); w.Code != want {
-			t.Errorf("%q: %d %s", query, w.Code, w.Body)
-		}
-	}
-	for other, want := range map[*inspect.NodeStatus]bool{{}: true, nil: false, {Unfit: inspect.UnfitFiles}: false,
-		{Stopped: "disk error"}: false, {StoppingSince: 1}: false} {
-		nodes := []inspect.NodeHealth{{ID: 1, Status: &inspect.NodeStatus{}}, {ID: 2, Status: other}}
-		if got := anotherIsFit(inspect.Cluster{Node: 1, Health: &inspect.ClusterHealth{Nodes: nodes}}); got != want {
-			t.Errorf("beside %+v: %t", other, got)
+	type status = inspect.NodeStatus
+	const short, grave = inspect.UnfitMemory, inspect.UnfitInodes
+	for name, c := range map[string]struct {
+		cause                     string
+		externalFull              bool
+		other                     *status
+		plain, caughtUp, external int
+	}{
+		"another is fit":            {short, false, &status{ExternalLeaders: 1}, 503, 503, 503},
+		"but has no external port":  {short, false, &status{}, 503, 503, 200},
+		"all are short":             {short, false, &status{Unfit: short, ExternalLeaders: 1}, 200, 200, 200},
+		"the other is down":         {short, false, nil, 200, 200, 200},
+		"the other's log failed":    {short, false, &status{Stopped: "EIO"}, 200, 200, 200},
+		"the other is stopping":     {short, false, &status{StoppingSince: 1}, 200, 200, 200},
+		"none can store":            {grave, false, &status{Unfit: grave, ExternalLeaders: 1}, 503, 200, 200},
+		"the other is only short":   {grave, false, &status{Unfit: short, ExternalLeaders: 1}, 503, 503, 503},
+		"its external port is full": {"", true, &status{ExternalLeaders: 1}, 200, 200, 503},
+		"all of those are full":     {"", true, &status{}, 200, 200, 200},
+	} {
+		console := newConsole(t, func(o *call.Options) {
+			o.Cluster, o.External, o.ExternalFull = besideNode{other: c.other}, true, func() bool { return c.externalFull }
+		})
+		console.broker.mu.Lock()
+		console.broker.node.Unfit = c.cause
+		console.broker.mu.Unlock()
+		for query, want := range map[string]int{"": c.plain, "caughtUp": c.caughtUp, "external": c.external} {
+			if w := console.get(t, "/readyz?"+query); w.Code != want {
+				t.Errorf("%s, %q: %d %s", name, query, w.Code, w.Body)
+			}
 		}
 	}
 }

@@ -21,12 +21,14 @@ func (l *Limits) AdmitExternal() bool {
 	return l.Connections.admitUpTo(l.Connections.Limit() * externalPercent / 100)
 }
 
-// RejectsConnections reports whether new clients are being turned away, or will be after a few more. With external, those of the
-// external ports count too. Unlike the methods above, it records no rejection.
-func (l *Limits) RejectsConnections(external bool) bool {
-	limit := l.Connections.Limit()
-	if external {
-		limit = limit * externalPercent / 100
-	}
+// RejectsConnections reports whether new clients are being turned away, or will be after a few more. Unlike the methods above, it records
+// no rejection.
+func (l *Limits) RejectsConnections() bool { return l.connectionsNear(100) }
+
+// RejectsExternal is like RejectsConnections for the clients of the external ports.
+func (l *Limits) RejectsExternal() bool { return l.connectionsNear(externalPercent) }
+
+func (l *Limits) connectionsNear(percent int64) bool {
+	limit := l.Connections.Limit() * percent / 100
 	return l.Connections.Used() > limit*98/100
 }

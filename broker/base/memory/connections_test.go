@@ -12,7 +12,7 @@ func TestConnectionsAreAdmittedByOrigin(t *testing.T) {
 		l := NewLimits(1 << 30)
 		l.Connections.Add(int(l.Connections.Limit() * percent / 100))
 		got := admitted{l.AdmitExternal(), l.AdmitConnection(client, netip.Addr.IsLoopback), l.AdmitConnection(node, netip.Addr.IsLoopback)}
-		if l.RejectsConnections(true) == want.external || l.RejectsConnections(false) == want.internal {
+		if l.RejectsExternal() == want.external || l.RejectsConnections() == want.internal {
 			t.Errorf("%d%% full: RejectsConnections disagrees with %+v", percent, want)
 		}
 		if got != want || (l.Connections.Reached() == 0) != want.external {

@@ -19,7 +19,7 @@ const (
 type Sample struct {
 	LogFailed   bool // a replica has stopped until the next restart
 	Unwritable  bool // the data directory is read-only, or its disk returns errors
-	Stuck       bool // a replica's loop hangs
+	Stuck       bool // a replica's loop or the probe of the disk hangs
 	Inodes      bool
 	Files       bool
 	Connections bool // a port is at its limit, or the memory for connections is used up

@@ -1,11 +1,7 @@
 package fitness
 
 import (
-	"errors"
-	"path/filepath"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/base/socket"
@@ -14,56 +10,43 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 )
 
-const (
-	sampleInterval = time.Second
-	// minInodes is enough for the files of a few new segments.
-	minInodes = 16
-	// minBlocks tells a lack of inodes from a full disk, on a file system that makes inodes from its free blocks.
-	minBlocks = 256
-)
+const sampleInterval = time.Second
 
 // Options configures Watch.
 type Options struct {
-	Groups   *groups.Set
-	Memory   *memory.Limits
-	External bool        // whether the node has an external listener
-	PortFull func() bool // reports whether a port other than those of Groups is at its limit of connections
-	Stopping func() bool // a node that is stopping leaves the routes by itself
+	Groups *groups.Set
+	Memory *memory.Limits
+	// PortFull reports whether a port other than those of Groups is at its limit of connections. The external ports do not count,
+	// because their limit exists to keep the node fit.
+	PortFull   func() bool
+	Stopping   func() bool                 // a node that is stopping leaves the routes by itself
+	Nodes      func() []inspect.NodeHealth // all nodes of the cluster
+	SetServing func(bool)                  // tells gRPC load balancers whether to use this node; may be nil
 }
 
-// Watch keeps groups.Set.Unfit current, and acts on it, until stop is called.
+// Watch keeps groups.Set.Unfit and groups.Set.Disk current, and acts on the former, until stop is called.
 func Watch(o Options) (stop func()) {
 	var judge Judge
-	stopRepeating := rpc.Repeat(sampleInterval, func(now time.Time) { o.apply(judge.Step(now, o.sample()), now) })
-	return func() { go stopRepeating() } // a sample may hang on the disk
+	var disk diskWatch
+	stopProbing := disk.start(func() Sample { return probeDisk(o.Groups) })
+	stopJudging := rpc.Repeat(sampleInterval, func(now time.Time) { o.apply(judge.Step(now, o.complete(disk.sample())), now) })
+	return func() {
+		stopProbing()
+		stopJudging()
+	}
 }
 
-func (o *Options) sample() (s Sample) {
+// complete adds to a sample what can be known without the disk.
+func (o *Options) complete(s Sample) Sample {
 	s.Files, s.Ports, s.Memory = socket.OutOfDescriptors(), socket.OutOfPorts(), o.Memory.Heap.Full()
-	s.Connections = o.Memory.RejectsConnections(o.External) || o.PortFull()
-	s.Unwritable = unwritable(filepath.Join(o.Groups.Dir, "LOCK"))
+	s.Connections = o.Memory.RejectsConnections() || o.PortFull()
 	for _, b := range o.Groups.All() {
 		stuck := b.Svc.Shard().CheckStuck()
 		s.Stuck = s.Stuck || stuck
 		s.LogFailed = s.LogFailed || b.Svc.Shard().Failed() != nil
 		s.Connections = s.Connections || b.PortStats().Full()
-		s.Inodes = s.Inodes || outOfInodes(b.Dir)
 	}
 	return s
-}
-
-// unwritable reports whether a file's disk has failed. It writes nothing, but tells before a send has to fail.
-func unwritable(file string) bool {
-	fd, err := unix.Open(file, unix.O_WRONLY|unix.O_CLOEXEC, 0)
-	if err == nil {
-		_ = unix.Close(fd)
-	}
-	return errors.Is(err, unix.EROFS) || errors.Is(err, unix.EIO)
-}
-
-func outOfInodes(dir string) bool {
-	var st unix.Statfs_t
-	return unix.Statfs(dir, &st) == nil && st.Files > 0 && st.Ffree < minInodes && st.Bavail >= minBlocks
 }
 
 func (o *Options) apply(unfit string, now time.Time) {
@@ -83,6 +66,17 @@ func (o *Options) apply(unfit string, now time.Time) {
 			o.route(b, unfit != "")
 		}
 	}
+	if o.SetServing != nil {
+		o.SetServing(o.wantsClients(unfit))
+	}
+}
+
+// wantsClients reports whether a load balancer should send clients here. An unfit node keeps them while no other node is better.
+func (o *Options) wantsClients(unfit string) bool {
+	if o.Stopping() || unfit == inspect.UnfitLogFailed {
+		return false
+	}
+	return unfit == "" || !inspect.AnyFitter(o.Nodes(), inspect.FitnessOf(unfit))
 }
 
 // route takes the replica of an unfit node out of the routes while another node leads its group, and puts it back afterward.

@@ -39,6 +39,35 @@ func SameFileSystem(dirs ...string) bool {
 	return true
 }
 
+// DiskSpace describes the logs' file system, in bytes. The zero value means unknown.
+type DiskSpace struct {
+	Total, Free  int64
+	ReserveLacks int64 // see reserve.Reserve.Lacks
+}
+
+// MeasureDisk updates the result of Disk. Once it has been called, it must be called regularly. It hangs if the disk does.
+func (s *Set) MeasureDisk() { s.disk.Store(new(s.askDisk())) }
+
+// Disk returns the latest measurement, so that a node whose disk hangs can still report that. Before the first, it asks the disk.
+func (s *Set) Disk() DiskSpace {
+	if measured := s.disk.Load(); measured != nil {
+		return *measured
+	}
+	return s.askDisk()
+}
+
+func (s *Set) askDisk() (d DiskSpace) {
+	first := s.Meta()
+	if first == nil {
+		return d
+	}
+	d.Total, d.Free = first.Svc.Inspect.DiskUsage()
+	if first.Reserve != nil {
+		d.ReserveLacks = first.Reserve.Lacks()
+	}
+	return d
+}
+
 // DescribeDisk adds to status which work has stopped for lack of space, and the size limit that would free enough.
 // It needs the disk's size and the retention in status.
 func (s *Set) DescribeDisk(status *inspect.NodeStatus) {
@@ -63,7 +92,7 @@ func (s *Set) DescribeDisk(status *inspect.NodeStatus) {
 	}
 	// Aim for a disk that is 70% full. If other files fill it, that could cost all messages, so a third is the most.
 	if excess := min(status.DiskTotal*3/10-status.DiskFree, status.LogBytes/3); excess > 0 {
-		status.SuggestedKeepBytes = sizeLimitFreeing(excess+s.Reserve().Lacks(), logs, s.SegmentBytes)
+		status.SuggestedKeepBytes = sizeLimitFreeing(excess+s.Disk().ReserveLacks, logs, s.SegmentBytes)
 	}
 }
 

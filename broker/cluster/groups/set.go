@@ -38,6 +38,7 @@ type Set struct {
 	removed []*Replica                 // their logs stay open until the node stops; guarded by mu
 	leaders leaderReports
 	fitness atomic.Pointer[fitness]   // nil until this node is first unfit
+	disk    atomic.Pointer[DiskSpace] // nil until MeasureDisk is first called
 	metaLed atomic.Pointer[time.Time] // when the meta group last had a leader
 	offered sync.Map                  // name → servedRead; see Offer
 }

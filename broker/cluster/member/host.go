@@ -31,7 +31,7 @@ type host struct{ m *Member }
 func (host) Now() time.Time                             { return time.Now() }
 func (host) Sleep(ctx context.Context, d time.Duration) { sleep(ctx, d) }
 func (h host) Disk() vfs.FS                             { return h.m.Groups.ReservedDisk() }
-func (h host) Nodes() []inspect.NodeHealth              { return h.m.Reports.RecentNodes(time.Now()) }
+func (h host) Nodes() []inspect.NodeHealth              { return h.m.Nodes() }
 func (h host) CopyShared(node uint64)                   { h.m.CopyShared(h.metaAddr(node)) }
 
 func (h host) metaAddr(node uint64) string { return h.m.Groups.Addr(h.m.Groups.Meta().Name, node) }

@@ -52,6 +52,17 @@ func (m *Member) Join(o change.Options) (stop func()) {
 	})
 }
 
+// Nodes returns what this node knows about each node. Its own status has only its fitness and what DescribeLife adds, which are in memory,
+// so that no fault of the node can hold up a plan.
+func (m *Member) Nodes() []inspect.NodeHealth {
+	var own *inspect.NodeStatus
+	if m.Groups.Started.Load() {
+		own = &inspect.NodeStatus{Unfit: m.Groups.Unfit()}
+		m.DescribeLife(own)
+	}
+	return m.Reports.NodesWith(time.Now(), own)
+}
+
 // OpenSaved opens the added broker groups of the saved topology. It is all that a standby's node does about changes.
 func (m *Member) OpenSaved(ctx context.Context) { m.executor.OpenSaved(ctx) }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/cluster/groups"
@@ -35,8 +34,6 @@ type Exchange struct {
 	Status  func() *inspect.NodeStatus // returns nil while this node is starting
 	Trail   Trail
 
-	lastOwn atomic.Pointer[ownStatus] // of the latest report
-
 	mu       sync.Mutex
 	own      inspect.Flow
 	previous map[string]flowSnapshot
@@ -48,11 +45,6 @@ type Exchange struct {
 type Trail interface {
 	Own() *inspect.TrailReport
 	Add(node uint64, report *inspect.TrailReport, now time.Time)
-}
-
-type ownStatus struct {
-	status *inspect.NodeStatus
-	at     time.Time
 }
 
 type reportedVersion struct {
@@ -72,7 +64,6 @@ type flowSnapshot struct {
 // Own returns this node's report.
 func (f *Exchange) Own() inspect.NodeFlow {
 	status := f.Status()
-	f.lastOwn.Store(&ownStatus{status, time.Now()})
 	return inspect.NodeFlow{Flow: f.ownFlow(), Version: f.Version, Format: f.Format, Led: f.Groups.Led(),
 		Trail: f.Trail.Own(), Status: status, Starting: status == nil}
 }
@@ -187,17 +178,7 @@ func (f *Exchange) Poll() (stop func()) {
 }
 
 // Nodes returns what this node knows about each node.
-func (f *Exchange) Nodes(now time.Time) []inspect.NodeHealth { return f.nodes(now, f.Status()) }
-
-// RecentNodes is like Nodes, but may take this node's status from its latest report, which costs nothing.
-func (f *Exchange) RecentNodes(now time.Time) []inspect.NodeHealth {
-	last := f.lastOwn.Load()
-	if last == nil || now.Sub(last.at) > 2*inspect.ReportInterval {
-		last = &ownStatus{f.Status(), now}
-		f.lastOwn.Store(last)
-	}
-	return f.nodes(now, last.status)
-}
+func (f *Exchange) Nodes(now time.Time) []inspect.NodeHealth { return f.NodesWith(now, f.Status()) }
 
 // BackupObstacles is the inspect.FeatureFunc of the backups, of which any node may know the latest.
 func (f *Exchange) BackupObstacles(r *inspect.Removal) []inspect.Obstacle {
@@ -210,7 +191,8 @@ func (f *Exchange) BackupObstacles(r *inspect.Removal) []inspect.Obstacle {
 	return newest.ObstaclesTo(r)
 }
 
-func (f *Exchange) nodes(now time.Time, status *inspect.NodeStatus) (all []inspect.NodeHealth) {
+// NodesWith is like Nodes, but takes this node's status from the caller.
+func (f *Exchange) NodesWith(now time.Time, status *inspect.NodeStatus) (all []inspect.NodeHealth) {
 	r := &f.Groups.Layout
 	own := inspect.NodeHealth{ID: 1, Name: f.Groups.Name, Reachable: true, Version: f.Version,
 		ReportedAt: now.UnixMilli(), Status: status}

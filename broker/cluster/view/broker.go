@@ -35,7 +35,7 @@ func (c *Broker) EachTopic(visit func(*inspect.TopicCount)) { c.Groups.EachTopic
 func (c *Broker) InspectNode() inspect.Node {
 	var n inspect.Node
 	for i, b := range c.Groups.All() {
-		one := b.Svc.Inspect.Node()
+		one := b.Svc.Inspect.NodeWithoutDisk()
 		one.Connections = int(b.PortStats().Conns.Load())
 		if led, ok := c.Groups.Remote(b); ok {
 			one.Groups[0] = inspect.BrokerGroup{Name: b.Name, Member: one.Groups[0].Member, Term: led.Term,
@@ -52,6 +52,8 @@ func (c *Broker) InspectNode() inspect.Node {
 	if external := c.External(); external != nil {
 		n.Connections += int(external.Conns.Load())
 	}
+	disk := c.Groups.Disk()
+	n.DiskTotal, n.DiskFree = disk.Total, disk.Free
 	n.GRPC, n.Site, n.Unfit = c.GRPC, c.Groups.Site.Status(), c.Groups.Unfit()
 	for i := range n.Groups {
 		g := &n.Groups[i]

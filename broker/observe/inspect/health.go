@@ -88,7 +88,8 @@ type NodeStatus struct {
 	DeletionWait    int64    `json:"deletionWaitMillis,omitempty"` // how much longer log.waitAfterGap suspends deletion by age, in ms
 	ClockError      int64    `json:"clockErrorMillis,omitempty"`   // how far the clock is off, in ms, if that keeps the node from leading
 	ShorterLogs     []string `json:"shorterLogs,omitempty"`        // broker groups whose replica on this node has deleted more than the others
-	// Number of broker groups whose leader the node knows; absent if it has no external listener, is stopping or is applying definitionsFile.
+	// Number of broker groups whose leader the node knows; absent if it has no external listener or a full one, is stopping or is applying
+	// definitionsFile.
 	ExternalLeaders int `json:"externalLeaders,omitempty"`
 	// When the node was told to stop and began to move its clients away, Unix ms; absent if it was not.
 	StoppingSince int64 `json:"stoppingSince,omitempty"`

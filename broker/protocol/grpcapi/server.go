@@ -257,6 +257,15 @@ func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 // Full reports whether the port is at or just below its limit of connections.
 func (s *Server) Full() bool { return s.listener.Full() }
 
+// SetServing sets what the health service tells load balancers. The server handles calls either way.
+func (s *Server) SetServing(serving bool) {
+	status := healthpb.HealthCheckResponse_NOT_SERVING
+	if serving {
+		status = healthpb.HealthCheckResponse_SERVING
+	}
+	s.health.SetServingStatus("", status)
+}
+
 // Serve takes over a connection from an external.Port.
 func (s *Server) Serve(c net.Conn) { s.calls.ServeConn(c) }
 

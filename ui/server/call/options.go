@@ -94,6 +94,8 @@ type Options struct {
 	HeavyQueryLimit int
 	// External reports whether the node's external listener is open.
 	External bool
+	// ExternalFull reports whether that listener turns away new clients. It may be nil.
+	ExternalFull func() bool
 	// Unready returns why the node should get no new clients while it starts or stops, or "". It may be nil.
 	Unready func() string
 	// Heap is the live heap of the node. A heavy query that fills it is stopped. It is optional.

@@ -69,6 +69,7 @@ func (n *node) startConsole() error {
 		ApplicationSource: &n.applications,
 		Manual:            docs.Files,
 		External:          n.gateway.Load() != nil,
+		ExternalFull:      n.externalFull,
 		Unready:           n.unready,
 		Heap:              &n.memory.Heap,
 	}

@@ -86,7 +86,13 @@ func (n *node) unready() string {
 
 // takesExternalClients reports whether this node can take over the external clients of other nodes.
 func (n *node) takesExternalClients() bool {
-	return n.gateway.Load() != nil && n.unready() == ""
+	return n.gateway.Load() != nil && n.unready() == "" && !n.externalFull()
+}
+
+// externalFull reports whether the external ports turn away new clients. The node is fit all the same.
+func (n *node) externalFull() bool {
+	stats := n.externalStats()
+	return stats != nil && (stats.Full() || n.memory.RejectsExternal())
 }
 
 // fullVersion returns the version as "contrail --version" prints it. It includes the revision, because
@@ -101,10 +107,10 @@ func (n *node) BackupEnded(report inspect.Backups) error { return n.backups.Upda
 
 // watchFitness starts to check whether this node can work.
 func (n *node) watchFitness() {
-	portFull := func() bool {
-		external := n.externalStats()
-		return n.names != nil && n.names.Stats().Full() || n.grpc != nil && n.grpc.Full() || external != nil && external.Full()
+	o := fitness.Options{Groups: &n.groups, Memory: n.memory, Nodes: n.member.Nodes, Stopping: n.member.Stopping}
+	o.PortFull = func() bool { return n.names != nil && n.names.Stats().Full() || n.grpc != nil && n.grpc.Full() }
+	if n.grpc != nil {
+		o.SetServing = n.grpc.SetServing
 	}
-	n.stops.AddFunc(fitness.Watch(fitness.Options{Groups: &n.groups, Memory: n.memory, External: n.conf.External.Listen != "",
-		PortFull: portFull, Stopping: n.member.Stopping}))
+	n.stops.AddFunc(fitness.Watch(o))
 }

@@ -20,3 +20,16 @@ func TestProvisioningNodeOffersNoLeaders(t *testing.T) {
 		t.Errorf("ExternalLeaders = %d, want 0", got)
 	}
 }
+
+// The share of external clients is limited so that the node keeps room for internal ones.
+func TestExternalSaturationOnlyWithdrawsTheExternalPort(t *testing.T) {
+	n, _ := startNode(t, func(c *config.Config) {
+		c.Roles = append(c.Roles, config.RoleNamesrv)
+		c.NameServer.Listen, c.External.Listen = testenv.FreeAddr(t), testenv.FreeAddr(t)
+	})
+	testenv.Eventually(t, "the node offers its leader", func() bool { return n.ownStatus().ExternalLeaders == 1 })
+	n.memory.Connections.Add(int(n.memory.Connections.Limit() * 8 / 10))
+	if got := n.ownStatus().ExternalLeaders; got != 0 || !n.externalFull() || n.memory.RejectsConnections() {
+		t.Errorf("ExternalLeaders = %d, external port full: %t, node full: %t", got, n.externalFull(), n.memory.RejectsConnections())
+	}
+}

@@ -1,0 +1,69 @@
+package fitness
+
+import (
+	"errors"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/contrailmq/contrail/broker/cluster/groups"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+)
+
+const (
+	// minInodes is enough for the files of a few new segments.
+	minInodes = 16
+	// minBlocks tells a lack of inodes from a full disk, on a file system that makes inodes from its free blocks.
+	minBlocks = 256
+	// overdueSamples is how many samples in a row must find that no probe has ended. They are counted instead of the time, so that a
+	// process that was suspended as a whole is not stuck.
+	overdueSamples = 10
+)
+
+// A diskWatch probes the disk in a goroutine of its own, because any call to a disk can hang.
+type diskWatch struct {
+	latest atomic.Pointer[Sample] // the result of a probe
+	missed atomic.Int64           // samples since then
+}
+
+func (w *diskWatch) start(probe func() Sample) (stop func()) {
+	stopProbing := rpc.Repeat(sampleInterval, func(time.Time) {
+		w.latest.Store(new(probe()))
+		w.missed.Store(0)
+	})
+	return func() { go stopProbing() } // it waits for the probe
+}
+
+// sample returns the disk's faults without waiting.
+func (w *diskWatch) sample() (s Sample) {
+	if latest := w.latest.Load(); latest != nil {
+		s = *latest
+	}
+	s.Stuck = w.missed.Add(1) >= overdueSamples
+	return s
+}
+
+func probeDisk(set *groups.Set) (s Sample) {
+	set.MeasureDisk()
+	s.Unwritable = unwritable(filepath.Join(set.Dir, "LOCK"))
+	for _, b := range set.All() {
+		s.Inodes = s.Inodes || outOfInodes(b.Dir)
+	}
+	return s
+}
+
+// unwritable reports whether a file's disk has failed. It writes nothing, but tells before a send has to fail.
+func unwritable(file string) bool {
+	fd, err := unix.Open(file, unix.O_WRONLY|unix.O_CLOEXEC, 0)
+	if err == nil {
+		_ = unix.Close(fd)
+	}
+	return errors.Is(err, unix.EROFS) || errors.Is(err, unix.EIO)
+}
+
+func outOfInodes(dir string) bool {
+	var st unix.Statfs_t
+	return unix.Statfs(dir, &st) == nil && st.Files > 0 && st.Ffree < minInodes && st.Bavail >= minBlocks
+}
