@@ -35,7 +35,8 @@ type DeadLetters struct {
 	pop   *pop.Service
 	lite  *lite.Service
 
-	checked sync.Map // a resentMark for each group with recent dead letters
+	checked     sync.Map // a resentMark for each group with recent dead letters
+	allResentTo sync.Map // for each group, a resentMark before which a removal has found all dead letters resent
 }
 
 // queue returns a group's dead-letter queue, or nil if it has none.
@@ -115,7 +116,7 @@ func (s *DeadLetters) view(group string, offset int64, v message.View) inspect.D
 	return d
 }
 
-// A resentMark is the offset at which allResent continues in a queue.
+// A resentMark is the offset at which a search continues in a queue.
 type resentMark struct {
 	queue  *queue.Queue
 	offset int64
@@ -381,12 +382,17 @@ type deadLetterKey struct {
 
 func letterKey(group string, offset int64) uint64 { return shard.KeyOf(deadLetterKey{group, offset}) }
 
-// maxExaminedLetters limits the dead letters that ObstaclesTo reads. It is unknown whether any others were resent.
-const maxExaminedLetters = 50_000
+// maxCountedLetters limits the dead letters that ObstaclesTo counts as not resent. It is unknown whether any later ones were.
+const maxCountedLetters = 50_000
 
 // ObstaclesTo implements inspect.Feature.
-func (s *DeadLetters) ObstaclesTo(r *inspect.Removal) (all []inspect.Obstacle) {
-	budget := maxExaminedLetters
+func (s *DeadLetters) ObstaclesTo(r *inspect.Removal) []inspect.Obstacle {
+	return s.notResent(r, maxCountedLetters)
+}
+
+// notResent reads any number of resent dead letters. It skips those with which an earlier call began, so that a check which has taken
+// too long succeeds when it is repeated.
+func (s *DeadLetters) notResent(r *inspect.Removal, limit int64) (all []inspect.Obstacle) {
 	for _, topic := range slices.Sorted(maps.Keys(r.Stored)) {
 		group, isDead := strings.CutPrefix(topic, DeadPrefix)
 		q := s.queue(group)
@@ -394,16 +400,22 @@ func (s *DeadLetters) ObstaclesTo(r *inspect.Removal) (all []inspect.Obstacle) {
 			continue
 		}
 		at, end, _ := q.Bounds()
+		if mark, ok := s.allResentTo.Load(group); ok && mark.(resentMark).queue == q {
+			at = max(at, mark.(resentMark).offset)
+		}
 		kept := int64(0)
-		for ; at < end && budget > 0; at, budget = at+1, budget-1 {
+		for ; at < end && kept < limit; at++ {
 			v, err := s.letter(q, at)
 			if err != nil {
 				break
 			}
 			if v != nil && s.resent(group, v) == nil {
 				kept++
+			} else if kept == 0 {
+				s.allResentTo.Store(group, resentMark{q, at + 1})
 			}
 		}
+		limit -= kept
 		all = append(all, discarded(kept, "dead-letters", "consumerGroup", group)...)
 		if at < end {
 			all = append(all, inspect.NewObstacle(inspect.MayDiscard, "dead-letters-unknown", "consumerGroup", group, "messages", end-at))

@@ -19,7 +19,7 @@ import (
 // group, because a message can otherwise move from one feature to another between two of them.
 func (s *Service) Features() []inspect.Feature {
 	return []inspect.Feature{s.Schedule, s.Transactions, s.DeadLetters, inspect.FeatureFunc(s.unconsumed),
-		inspect.FeatureFunc(s.dedupWindows), inspect.FeatureFunc(s.lateSends)}
+		inspect.FeatureFunc(s.absentBroadcasters), inspect.FeatureFunc(s.dedupWindows), inspect.FeatureFunc(s.lateSends)}
 }
 
 // StoredTopics returns the value of inspect.Removal.Stored.

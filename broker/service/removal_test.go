@@ -120,13 +120,18 @@ func TestRemovalWaitsForTheDeduplicationWindow(t *testing.T) {
 // broadcasters is a broadcasting group with the given consumers online.
 type broadcasters struct {
 	core.NoClients
-	ids []string
+	ids         []string
+	connectedAt int64
 }
 
 func (b broadcasters) Group(name string) (inspect.Group, bool) {
+	if name != "g" {
+		return inspect.Group{}, false
+	}
 	g := inspect.Group{Name: name, Model: "BROADCASTING", Online: len(b.ids) > 0}
 	for _, id := range b.ids {
-		g.Members = append(g.Members, inspect.Member{ClientID: id, Subscriptions: []inspect.Subscription{{Topic: "orders"}}})
+		g.Members = append(g.Members, inspect.Member{ClientID: id, ConnectedAt: b.connectedAt,
+			Subscriptions: []inspect.Subscription{{Topic: "orders"}}})
 	}
 	return g, true
 }
@@ -134,13 +139,13 @@ func (b broadcasters) Group(name string) (inspect.Group, bool) {
 func TestRemovalFollowsEachBroadcastingConsumer(t *testing.T) {
 	withOrders(t, func(t *testing.T, s *Service, c *core.Client) {
 		sendOrders(t, s, c, 5)
-		s.Members.Retired.Store(true)
+		s.SetRetired(true)
 		pull := func(client string, from int64, n int32) {
 			c.SetIdentity(core.Identity{ClientID: client})
 			pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: from, MaxMessages: n})
 		}
 		s.SetMembership(broadcasters{})
-		wantObstacles(t, s, "broadcast-offline")
+		wantObstacles(t, s, "broadcast-offline broadcast-absent")
 		s.SetMembership(broadcasters{ids: []string{"fast", "slow"}})
 		pull("fast", 0, 5)
 		wantObstacles(t, s, "broadcast-unknown")
@@ -153,11 +158,63 @@ func TestRemovalFollowsEachBroadcastingConsumer(t *testing.T) {
 	})
 }
 
+func TestRemovalRecognizesARestartedBroadcastingConsumer(t *testing.T) {
+	for name, later := range map[string]struct {
+		id   string
+		from int64
+		age  time.Duration // of its connection
+		want string
+	}{
+		"on the same host":        {"10.0.0.1@2", 5, 0, ""},
+		"it resumes elsewhere":    {"10.0.0.2@1", 2, 0, ""},
+		"it skips elsewhere":      {"10.0.0.2@1", 5, 0, "broadcast-behind:3"},
+		"it ran beside the other": {"10.0.0.1@2", 0, time.Minute, "broadcast-behind:3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withOrders(t, func(t *testing.T, s *Service, c *core.Client) {
+				sendOrders(t, s, c, 5)
+				s.SetRetired(true)
+				pull := func(client string, age time.Duration, from int64, n int32) {
+					time.Sleep(time.Second)
+					s.SetMembership(broadcasters{ids: []string{client}, connectedAt: time.Now().Add(-age).UnixMilli()})
+					c.SetIdentity(core.Identity{ClientID: client})
+					pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: from, MaxMessages: n})
+				}
+				pull("10.0.0.1@1", 0, 0, 2)
+				pull(later.id, later.age, later.from, 5)
+				wantObstacles(t, s, later.want)
+				s.SetRetired(false)
+				s.SetRetired(true)
+				pull(later.id, 0, 5, 5)
+				wantObstacles(t, s, "")
+			})
+		})
+	}
+}
+
+func TestRemovalReadsAnyNumberOfResentLetters(t *testing.T) {
+	withOrders(t, func(t *testing.T, s *Service, c *core.Client) {
+		const letters, limit = 5, 2
+		for range letters {
+			sent := ok(t, send(t, s, c, header("orders", "a", 0), "x"))
+			ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: sent.Position, DelayLevel: -1}))
+		}
+		for offset, want := range []int{2, 2, 2, 1, 1, 0} { // beyond the limit, a second obstacle has the unknown rest
+			if got := s.DeadLetters.notResent(&inspect.Removal{Stored: s.StoredTopics()}, limit); len(got) != want {
+				t.Errorf("with %d resent: %+v", offset, got)
+			}
+			done := make(chan struct{})
+			s.DeadLetters.Resend("g", int64(offset), false, "li", func(inspect.Resent, *core.Error) { close(done) })
+			<-done
+		}
+	})
+}
+
 func TestRemovalRemembersABroadcastingGroupThatWentOffline(t *testing.T) {
 	withOrders(t, func(t *testing.T, s *Service, c *core.Client) {
 		ok(t, send(t, s, c, header("prices", "a", 0), "x"))
 		s.SetMembership(broadcasters{})
-		wantObstacles(t, s, "unread:1")
+		wantObstacles(t, s, "unread:1 broadcast-absent")
 		pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "prices"})
 		wantObstacles(t, s, "broadcast-offline")
 	})

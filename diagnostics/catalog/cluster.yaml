@@ -434,8 +434,8 @@ broadcast-behind:
   en: "The broadcasting consumer {client} of {consumerGroup} has not received {messages:count|message|messages} of {topic}."
   zh: "{consumerGroup} 的广播消费者 {client} 尚未收到 {topic} 的 {messages:number} 条消息。"
 broadcast-behind.next:
-  en: "Start that consumer, or let it catch up."
-  zh: "请启动该消费者，或等待它追平。"
+  en: "Start that consumer, or let it catch up. If it is gone for good, undo the retirement and retire the broker group again."
+  zh: "请启动该消费者，或等待它追平。如果它已永久下线，请撤销停写，再重新停写该 Broker 组。"
 broadcast-unknown:
   en: "It is unknown how much of {topic} the broadcasting consumer {client} of {consumerGroup} has received."
   zh: "无法得知 {consumerGroup} 的广播消费者 {client} 已收到 {topic} 的多少消息。"
@@ -448,6 +448,12 @@ broadcast-offline:
 broadcast-offline.next:
   en: "Start its consumers, and try again."
   zh: "请启动它的消费者后重试。"
+broadcast-absent:
+  en: "It is unknown which topics the broadcasting group {consumerGroup} reads and how much it has received, because its consumers are offline."
+  zh: "广播消费组 {consumerGroup} 的消费者不在线，无法得知它读取哪些主题、已收到多少消息。"
+broadcast-absent.next:
+  en: "Start its consumers and try again, or delete the group if it is no longer used."
+  zh: "请启动它的消费者后重试；如已不再使用，请删除该消费组。"
 scheduled:
   en: "{messages:count|scheduled message or retry is|scheduled messages or retries are} not due yet."
   zh: "有 {messages:number} 条定时消息或重试尚未到期。"
@@ -526,6 +532,12 @@ removed-earlier:
 removed-earlier.next:
   en: "See contrail audit."
   zh: "参见 contrail audit。"
+not-restored:
+  en: "It is unknown what {group} held, because a restore has left it out."
+  zh: "恢复时略过了 {group}，无法得知其中原有的内容。"
+not-restored.next:
+  en: "Have the producers send its unconsumed messages again."
+  zh: "请由生产者重新发送其中未消费的消息。"
 more-obstacles:
   en: "{count:count|further entry is|further entries are} not listed."
   zh: "另有 {count:number} 项未列出。"
@@ -562,6 +574,12 @@ being-removed:
 being-removed.next:
   en: "If it is not removed, it accepts them again in {left:duration}."
   zh: "如果未被移除，它将在 {left:duration}后恢复写入。"
+still-frozen:
+  en: "{group} rejects writes because of an unfinished removal. That may last while node {node}, which runs another version, leads {meta}."
+  zh: "{group} 因未完成的移除而拒绝写入。只要 {meta} 的主节点仍是运行其他版本的节点 {node}，这种状态就可能持续。"
+still-frozen.next:
+  en: "Move that leadership to an upgraded node: contrail cluster move-leader NODE --group {meta}"
+  zh: "请把该组的主节点转移到已升级的节点：contrail cluster move-leader NODE --group {meta}"
 replacement-unusable:
   en: "The replacement of node {node} is stuck, because node {replacement} {cause:phrase}."
   zh: "节点 {node} 的替换已停滞，因为节点 {replacement} {cause:phrase}。"
