@@ -70,7 +70,7 @@ func (s *Sources) Plan(ctx context.Context, g *inspect.Group, r Request, mayRead
 	j, sel := &p.Job, &p.Job.Request.Selection
 	switch {
 	case len(j.Topics) == 0:
-		return nil, invalid("consumer group %s has not consumed any topic", g.Name)
+		return nil, invalid("consumer group %s has no subscription and no offsets in the current broker groups; start one of its consumers first", g.Name)
 	case sel.Topic == "":
 	case slices.Contains(j.Topics, sel.Topic):
 		j.Topics = []string{sel.Topic}
