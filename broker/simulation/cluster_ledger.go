@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/cluster/plan"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/topology"
+	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -24,6 +25,7 @@ type clusterLedger struct {
 	w        *world
 	messages []*clusterMessage
 	byID     map[string]*clusterMessage
+	audited  map[string]bool // the resources that have an audit record
 
 	// These start over when the cluster is restored, which begins a new era.
 	era      int
@@ -62,7 +64,7 @@ type removal struct {
 }
 
 func newClusterLedger(c *cluster) *clusterLedger {
-	l := &clusterLedger{c: c, w: c.w, byID: map[string]*clusterMessage{}}
+	l := &clusterLedger{c: c, w: c.w, byID: map[string]*clusterMessage{}, audited: map[string]bool{}}
 	l.begin(topology.Topology{})
 	return l
 }
@@ -189,6 +191,11 @@ func (l *clusterLedger) noteTopology(encoded []byte, micros int64) error {
 	l.w.logf("the topology is %s", encoded)
 	if p.Version < old.Version || p.Version == old.Version && string(encoded) != string(old.Encode()) {
 		return fmt.Errorf("the topology %s follows %s", encoded, old.Encode())
+	}
+	if d := old.LastDiscard; d != nil && !l.audited[audit.Resource("brokerGroup", d.Group)] {
+		if next := p.LastDiscard; next == nil || next.Group != d.Group || next.Audited {
+			return fmt.Errorf("the removal of group %s will never be in the audit log", d.Group)
+		}
 	}
 	l.topology = p
 	for _, id := range slices.Sorted(maps.Keys(p.Drained)) {

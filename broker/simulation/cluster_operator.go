@@ -169,7 +169,7 @@ func (c *cluster) lose(id uint64) bool {
 // requestMembers asks one broker group's leader for another replica, as add-member and replace-member do.
 func (c *cluster) requestMembers(p *process, old uint64) {
 	all := c.ledger.groups()
-	group, request := all[c.w.rng.IntN(len(all))], shard.MemberRequest{Add: c.spare()}
+	group, request := all[c.w.rng.IntN(len(all))], shard.MemberRequest{Add: c.spare(), Since: c.w.unixMicros() / 1000}
 	if c.w.chance(60) {
 		request.Remove = old
 	}

@@ -43,7 +43,7 @@ func (r *groupReplica) open() (shard.Stepper, error) {
 
 func (r *groupReplica) Name() string              { return r.name }
 func (r *groupReplica) Service() *service.Service { return r.svc }
-func (r *groupReplica) Route(retired bool)        { r.svc.Members.Retired.Store(retired) }
+func (r *groupReplica) Route(retired bool)        { r.svc.SetRetired(retired) }
 func (r *groupReplica) Record(e journal.Event)    { r.w.logf("%s: %v", r, e.Detail) }
 
 // Addr implements change.Replica.

@@ -2,10 +2,12 @@ package simulation
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/cluster/change"
@@ -15,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -80,7 +83,7 @@ func (s *server) started() {
 	s.executor = change.New(s, s.store, change.Options{Layout: layout, Founders: founders, Times: clusterTimes, Bug: s.w.conf.Bug,
 		Preferred: func(group string) uint64 { return uint64(1 + max(0, slices.Index(configuredGroups, group))) },
 		CheckName: func(string) error { return nil }, Describe: func(o *inspect.Obstacle) { o.Text = fmt.Sprint(o.Code, o.Values) },
-		Features: []inspect.Feature{&s.c.backups.status}, Log: slog.New(s.w.conf.Log)})
+		Features: []inspect.Feature{&s.c.backups.status}, Audit: s.audit, Log: slog.New(s.w.conf.Log)})
 	for _, name := range configuredGroups[1:] {
 		if !s.store.Current().Retired[name].Removed {
 			_ = s.Open(context.Background(), topology.Group{Name: name, InitialMembers: founders}) // it fails only if the server crashes
@@ -261,11 +264,28 @@ func (s *server) Send(ctx context.Context, node uint64, timeout time.Duration, c
 	}
 	s.mayDie(ctx)
 	body, rejected := send()
+	if c.Relayed && rejected == errUnanswered {
+		processOf(ctx).unanswered = true
+	}
 	s.mayDie(ctx)
 	return body, rejected
 }
 
-var errNoResponse = service.Reject(service.CodeServiceNotAvailable, "no response")
+var (
+	errNoResponse = service.Reject(service.CodeServiceNotAvailable, "no response")
+	errUnanswered = service.Reject(service.CodeServiceNotAvailable, "%s no response", service.OutcomeUnknown)
+)
+
+// audit stands in for the audit log.
+func (s *server) audit(ctx context.Context, b *audit.Batch) error {
+	s.mayDie(ctx)
+	var r audit.Record
+	if err := json.Unmarshal(b.Entries[0].Record, &r); err != nil {
+		return err
+	}
+	s.c.ledger.audited[r.Resource] = true
+	return nil
+}
 
 // call sends a change to the server. The request or the response can be lost, and the commit of a removal can arrive long after its
 // sender has given up.
@@ -282,6 +302,9 @@ func (s *server) call(p *process, timeout int64, c inspect.ClusterChange, connec
 		s.spawn(func(ctx context.Context) {
 			processOf(ctx).sleep(delay)
 			body, rejected = s.executor.Handle(ctx, c)
+			if processOf(ctx).unanswered && rejected != nil && !strings.HasPrefix(rejected.Text, service.OutcomeUnknown) {
+				w.violate("%s calls the change %s failed, although it may be committed: %v", s, c.Kind, rejected)
+			}
 			if rejected != nil && rejected.Text == plan.ErrOutdated.Error() {
 				w.covered(RemovalsOutdated)
 			}
@@ -295,5 +318,5 @@ func (s *server) call(p *process, timeout int64, c inspect.ClusterChange, connec
 			return body, rejected
 		}
 	}
-	return nil, errNoResponse
+	return nil, errUnanswered
 }

@@ -8,7 +8,8 @@ import (
 // A process runs sequential code, such as an operator's command, in simulated time. It is a coroutine: it runs only while the event
 // that resumed it waits, so runs stay deterministic.
 type process struct {
-	yield func(micros int64) bool
+	yield      func(micros int64) bool
+	unanswered bool // whether it has relayed a change and got no response
 }
 
 // killed is the panic that unwinds a process.
@@ -41,7 +42,7 @@ func (w *world) spawn(alive, paused func() bool, body func(*process)) {
 				w.violate("panic: %v\n%s", r, debug.Stack())
 			}
 		}()
-		body(&process{yield})
+		body(&process{yield: yield})
 	})
 	w.processes = append(w.processes, stop)
 	var resume func()

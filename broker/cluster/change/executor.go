@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -39,7 +40,8 @@ type Host interface {
 
 	// Nodes returns what the node knows about each node, including itself.
 	Nodes() []inspect.NodeHealth
-	// Send passes a change to Executor.Handle on a node. Without a response, the error has CodeServiceNotAvailable.
+	// Send passes a change to Executor.Handle on a node. Without a response, the error has CodeServiceNotAvailable. Its text
+	// then starts with service.OutcomeUnknown if a relayed change may have arrived.
 	Send(ctx context.Context, node uint64, timeout time.Duration, c inspect.ClusterChange) ([]byte, *service.Error)
 	// CopyShared copies the meta group's other contents from a node, for a host that does not get that group's log.
 	CopyShared(node uint64)
@@ -82,9 +84,11 @@ type Options struct {
 	// Features are asked before a broker group is retired or removed, in addition to those in the group's own service.
 	Features []inspect.Feature
 	Describe func(*inspect.Obstacle) // fills in the English texts
-	Times    plan.Times
-	Bug      inject.Switch
-	Log      *slog.Logger
+	// Audit appends to the audit log, and returns once that is committed.
+	Audit func(context.Context, *audit.Batch) error
+	Times plan.Times
+	Bug   inject.Switch
+	Log   *slog.Logger
 }
 
 // An Executor changes the cluster on behalf of one node.
@@ -100,8 +104,9 @@ type Executor struct {
 	unsaved  bool                 // whether the last attempt to save the topology failed
 
 	// Owned by Reconcile.
-	fetchedAt  time.Time            // when the topology was last fetched from other nodes
-	reportedAt map[string]time.Time // when a group's learner last had an event
+	fetchedAt  time.Time               // when the topology was last fetched from other nodes
+	reportedAt map[string]time.Time    // when a group's learner last had an event
+	warnedAt   map[plan.Goal]time.Time // when a failed step toward a goal was last logged as a warning
 
 	// Owned by Balance.
 	transfers    map[string]*transferBackoff
@@ -111,7 +116,7 @@ type Executor struct {
 // New returns the executor of a node that belongs to a cluster. store holds the topology that the node has saved.
 func New(host Host, store *meta.TopologyStore, o Options) *Executor {
 	e := &Executor{Options: o, host: host, store: store, frozenAt: map[string]time.Time{}, reportedAt: map[string]time.Time{},
-		transfers: map[string]*transferBackoff{}}
+		warnedAt: map[plan.Goal]time.Time{}, transfers: map[string]*transferBackoff{}}
 	e.cluster = topology.Cluster{Nodes: o.Layout.IDs(), Groups: slices.Sorted(maps.Keys(o.Layout.Node(o.Layout.Self).Brokers))}
 	for _, n := range o.Layout.Nodes {
 		if hostport.HasName(n.Brokers[e.cluster.Groups[0]]) {
@@ -129,7 +134,8 @@ func (e *Executor) Observe() *plan.State {
 		svc := r.Service()
 		g := plan.Group{BrokerGroup: r.State(), Raft: svc.Shard().Status(), Preferred: e.Preferred(r.Name())}
 		g.Retired = svc.Members.Retired.Load()
-		g.FrozenAt = e.noteFrozen(g.Name, g.Raft.Leads && svc.Shard().Frozen(), s.Now)
+		g.Frozen = !g.Elsewhere && svc.Shard().Frozen()
+		g.FrozenAt = e.noteFrozen(g.Name, g.Raft.Leads && g.Frozen, s.Now)
 		if !g.Elsewhere { // a removed replica keeps the request that removed it
 			g.Request = svc.Shard().RequestedMembers()
 		}

@@ -2,6 +2,7 @@ package change
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -18,6 +19,9 @@ func (e *Executor) examine(ctx context.Context, c inspect.ClusterChange) ([]insp
 	if r == nil || c.Removal == nil || !r.Service().Leads() {
 		return nil, service.Reject(service.CodeServiceNotAvailable, "node %d does not lead broker group %.100s", e.Layout.Self, c.Group)
 	}
+	if err := e.checkRemovable(ctx, c); err != nil {
+		return nil, service.Reject(service.CodeInvalidParameter, "%v", err)
+	}
 	confirm := r.Barrier
 	if !c.DryRun {
 		confirm = func(ctx context.Context) error { return e.freeze(ctx, r) }
@@ -31,7 +35,24 @@ func (e *Executor) examine(ctx context.Context, c inspect.ClusterChange) ([]insp
 	if willNotCommit := !c.DryRun && !c.Force && len(found) > 0; willNotCommit {
 		e.setFrozenAt(c.Group, removal.Now.Add(-e.Times.Freeze))
 	}
+	if c.Force { // before the list is cut, so that only discards are counted
+		found = plan.WithoutWaits(found)
+	}
 	return plan.Bounded(found), nil
+}
+
+// checkRemovable keeps a request from freezing a broker group that is in use, or one that could not thaw, such as the meta group.
+func (e *Executor) checkRemovable(ctx context.Context, c inspect.ClusterChange) error {
+	if e.store.Current().Version < c.IfVersion {
+		e.refresh(ctx)
+	}
+	if err := plan.Check(e.Observe(), inspect.ClusterChange{Kind: inspect.RemoveGroup, Group: c.Group}); err != nil {
+		return err
+	}
+	if objections := e.described(ask(e.Features, &inspect.Removal{Group: c.Group, Now: e.host.Now()})); len(objections) > 0 {
+		return errors.New(objections[0].Text)
+	}
+	return nil
 }
 
 func ask(features []inspect.Feature, r *inspect.Removal) (all []inspect.Obstacle) {

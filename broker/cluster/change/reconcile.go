@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	stepsPerGoal   = 4                // in one call of Reconcile, so that no goal holds up the others
-	reportInterval = 10 * time.Second // between the events about a learner's progress
+	stepsPerGoal    = 4                // in one call of Reconcile, so that no goal holds up the others
+	reportInterval  = 10 * time.Second // between the events about a learner's progress
+	warningInterval = time.Minute      // between the warnings about one goal
 )
 
 // Reconcile learns the newest topology, and takes the steps of this node's duties. The next call repeats a step that has failed.
@@ -51,11 +52,20 @@ func (e *Executor) pursue(ctx context.Context, s *plan.State, goal plan.Goal) *p
 		err := e.take(ctx, d.Step)
 		s = e.Observe()
 		if err != nil {
-			e.Log.Debug("a step of a change to the cluster has failed; will retry", "step", d.Step.Action, "broker", d.Step.Group, "err", err)
+			e.logFailure(goal, d.Step, err)
 			break
 		}
 	}
 	return s
+}
+
+// logFailure warns about the steps that have no other report of their failure.
+func (e *Executor) logFailure(goal plan.Goal, step plan.Step, err error) {
+	log, now := e.Log.Debug, e.host.Now()
+	if (step.Action == plan.Thaw || step.Action == plan.Audit) && now.Sub(e.warnedAt[goal]).Abs() >= warningInterval {
+		log, e.warnedAt[goal] = e.Log.Warn, now
+	}
+	log("a step of a change to the cluster has failed; will retry", "step", step.Action, "broker", step.Group, "err", err)
 }
 
 func (e *Executor) take(ctx context.Context, step plan.Step) error {
@@ -69,8 +79,12 @@ func (e *Executor) take(ctx context.Context, step plan.Step) error {
 		r.Route(!r.Service().Members.Retired.Load())
 	case plan.ChangeMembers:
 		return e.changeMembers(ctx, r, step.Members)
+	case plan.NoteJoined:
+		return r.RequestMembers(ctx, step.Request)
 	case plan.ClearRequest:
-		return r.RequestMembers(ctx, shard.MemberRequest{})
+		return clearRequest(ctx, r, step)
+	case plan.Audit:
+		return e.audit(ctx, step.Group)
 	case plan.Thaw:
 		return e.thaw(ctx, r, step.Change)
 	case plan.Finish:
@@ -79,6 +93,17 @@ func (e *Executor) take(ctx context.Context, step plan.Step) error {
 			return rejected
 		}
 		record(e.meta(), step.Progress)
+	}
+	return nil
+}
+
+func clearRequest(ctx context.Context, r Replica, step plan.Step) error {
+	if err := r.RequestMembers(ctx, shard.MemberRequest{}); err != nil {
+		return err
+	}
+	if step.Failure != "" {
+		record(r, event(r.Name(), inspect.Failed, 0, journal.ReplicasNotChanged, "add", step.Request.Add, "remove", step.Request.Remove,
+			"error", step.Failure))
 	}
 	return nil
 }

@@ -47,9 +47,15 @@ func encoded[T any](v T, rejected *service.Error) ([]byte, *service.Error) {
 }
 
 // Request checks an operator's change, and returns once it is committed. It waits for elections, and starts over if the topology has
-// changed since the checks.
+// changed since the checks. Once a commit has got no answer, it may still take effect, so every later failure says that.
 func (e *Executor) Request(ctx context.Context, c inspect.ClusterChange) (result inspect.ChangeResult, rejected *service.Error) {
-	start := e.host.Now()
+	start, mayCommit := e.host.Now(), false
+	defer func() {
+		if rejected != nil && mayCommit {
+			rejected = service.Reject(rejected.Code, "%s the change may or may not take effect; repeat the command to find out: %s",
+				service.OutcomeUnknown, strings.TrimPrefix(rejected.Text, service.OutcomeUnknown+" "))
+		}
+	}()
 	for ledAt := start; ; e.host.Sleep(ctx, meta.RetryInterval) {
 		d, err := e.check(ctx, c)
 		if err != nil {
@@ -66,6 +72,7 @@ func (e *Executor) Request(ctx context.Context, c inspect.ClusterChange) (result
 			return result, nil
 		}
 		rejected = e.submit(ctx, d.Step.Change)
+		mayCommit = mayCommit || rejected != nil && strings.HasPrefix(rejected.Text, service.OutcomeUnknown)
 		if rejected == nil && c.Kind == inspect.RemoveGroup {
 			return e.asCommitted(ctx, c.Group, result), nil
 		}
@@ -116,7 +123,7 @@ func (e *Executor) check(ctx context.Context, c inspect.ClusterChange) (plan.Dec
 	goal := plan.Request{Change: c}
 	if c.Kind == inspect.RetireGroup || c.Kind == inspect.RemoveGroup {
 		e.refresh(ctx)
-		if _, err := plan.Apply(e.Observe(), c); err != nil {
+		if err := plan.Check(e.Observe(), c); err != nil {
 			return plan.Decision{}, err
 		}
 		goal.Objections = ask(e.Features, &inspect.Removal{Group: c.Group, Now: e.host.Now()})

@@ -3,7 +3,6 @@ package change
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -113,6 +112,9 @@ func (e *Executor) apply(ctx context.Context, c inspect.ClusterChange) *service.
 	if started := plan.Started(c); changed && started.Code != "" {
 		record(e.meta(), started)
 	}
+	if changed && c.Kind == inspect.RemoveGroup {
+		_ = e.audit(ctx, c.Group) // so that the operator finds it at once; after a failure, the goal plan.Audited takes over
+	}
 	return rejected
 }
 
@@ -138,7 +140,7 @@ func (e *Executor) commit(ctx context.Context, change func(topology.Topology) (t
 	old, waiting := e.store.Proposed.Base(old, old.Version, st.Term)
 	p, err := change(old)
 	switch {
-	case errors.Is(err, plan.ErrOutdated):
+	case plan.Passes(err):
 		return false, service.Reject(service.CodeServiceNotAvailable, "%v", err)
 	case err != nil:
 		return false, service.Reject(service.CodeInvalidParameter, "%v", err)

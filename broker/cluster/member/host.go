@@ -41,6 +41,9 @@ func (h host) Send(ctx context.Context, node uint64, timeout time.Duration, c in
 		return h.m.executor.Handle(ctx, c)
 	}
 	body, err := changeCall.Once(h.metaAddr(node), timeout, c)
+	if c.Relayed {
+		return body, peer.ForwardedChange(err)
+	}
 	return body, peer.Forwarded(err)
 }
 
@@ -94,7 +97,7 @@ func (r replica) Topics(ctx context.Context) ([]inspect.Topic, error) {
 }
 
 func (r replica) Route(retired bool) {
-	r.b.Svc.Members.Retired.Store(retired)
+	r.b.Svc.SetRetired(retired)
 	if reg := r.b.Registrar.Load(); reg != nil { // a standby has no routes
 		reg.Refresh()
 	}

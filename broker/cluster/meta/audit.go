@@ -65,14 +65,17 @@ func (m auditLog) PutSetting(ctx context.Context, name string, value []byte) err
 func NewAudit(keepFor time.Duration, keepBytes int, o audit.Options, meta func() Group, hasReplica func() bool) *Audit {
 	a := &Audit{meta: meta, hasReplica: hasReplica}
 	a.store = audit.Store{Log: auditLog(meta), KeepFor: keepFor, KeepBytes: keepBytes}
-	o.Append = func(ctx context.Context, b *audit.Batch) error {
-		ctx, cancel := context.WithTimeout(ctx, ChangeTimeout)
-		defer cancel()
-		_, err := a.onLeader(ctx, &auditCall{Append: b})
-		return err
-	}
+	o.Append = a.Append
 	a.Recorder = audit.NewRecorder(o)
 	return a
+}
+
+// Append commits a batch, bypassing this node's queue.
+func (a *Audit) Append(ctx context.Context, b *audit.Batch) error {
+	ctx, cancel := context.WithTimeout(ctx, ChangeTimeout)
+	defer cancel()
+	_, err := a.onLeader(ctx, &auditCall{Append: b})
+	return err
 }
 
 // Open makes the log available. The meta group's log must be open.

@@ -105,7 +105,7 @@ func (u *Users) applyOrForward(ctx context.Context, c *access.Change) *service.E
 	}
 	version, err := changeRulesCall.Once(addr, ChangeTimeout, c)
 	if err != nil {
-		return peer.Forwarded(err)
+		return peer.ForwardedChange(err)
 	}
 	if err := u.waitForVersion(ctx, version); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
@@ -93,4 +94,16 @@ func Forwarded(err error) *service.Error {
 		return service.Reject(r.Code, "%s", r.Text)
 	}
 	return service.Reject(service.CodeServiceNotAvailable, "%v", err)
+}
+
+// ForwardedChange is like Forwarded for a request that changes something. If it may have arrived, but has got no response, the error
+// says that its outcome is unknown.
+func ForwardedChange(err error) *service.Error {
+	failed := Forwarded(err)
+	op, isNetwork := errors.AsType[*net.OpError](err)
+	neverSent := isNetwork && op.Op == "dial"
+	if failed != nil && !Rejected(err) && !neverSent {
+		failed.Text = service.OutcomeUnknown + " " + failed.Text
+	}
+	return failed
 }

@@ -3,6 +3,8 @@ package peer
 import (
 	"fmt"
 	"log/slog"
+	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,5 +61,19 @@ func TestCalls(t *testing.T) {
 	_ = s.Shutdown(t.Context())
 	if _, err := Call[int, int](1).Once(addr, time.Minute, 7); Rejected(err) || Forwarded(err).Code != service.CodeServiceNotAvailable {
 		t.Errorf("a node that is down: %v", err)
+	}
+}
+
+func TestAnUnansweredChangeHasAnUnknownOutcome(t *testing.T) {
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, mayHaveArrived := range []bool{true, false} {
+		_, err := Call[int, int](1).Once(silent.Addr().String(), 300*time.Millisecond, 7)
+		if failed := ForwardedChange(err); strings.HasPrefix(failed.Text, service.OutcomeUnknown) != mayHaveArrived {
+			t.Errorf("may have arrived %t: %v", mayHaveArrived, failed)
+		}
+		silent.Close()
 	}
 }

@@ -35,9 +35,11 @@ const (
 	Reroute       Action = "reroute"        // tell producers whether the group is retired
 	Transfer      Action = "transfer"       // move the leadership to To, once that has been the decision for After
 	ChangeMembers Action = "change-members" // propose Members
-	ClearRequest  Action = "clear-request"  // forget the group's request for other replicas
+	NoteJoined    Action = "note-joined"    // store that the new replica of Request has joined
+	ClearRequest  Action = "clear-request"  // forget the group's Request, which is fulfilled unless there is a Failure
 	Thaw          Action = "thaw"           // commit Change, and then let the group accept writes again
 	Finish        Action = "finish"         // commit that the change in Progress is complete
+	Audit         Action = "audit"          // store the group's removal in the audit log, and commit that this is done
 	Survey        Action = "survey"         // read the topics of all broker groups into Request.Topics
 	Examine       Action = "examine"        // send Change to the node To, for Request.Examined
 	Commit        Action = "commit"         // have the meta group's leader commit Change
@@ -51,6 +53,8 @@ type Step struct {
 	After    time.Duration
 	Unfit    string // with Transfer: why this node cannot work, or ""
 	Members  shard.MemberChange
+	Request  shard.MemberRequest
+	Failure  string
 	Change   inspect.ClusterChange
 	Progress inspect.ChangeProgress
 }
@@ -74,6 +78,7 @@ func Duties(s *State) (goals []Goal) {
 	if !s.Groups[0].Raft.Leads {
 		return goals
 	}
+	goals = append(goals, Audited{})
 	for _, g := range s.Topology.Groups {
 		if !g.Done {
 			goals = append(goals, Added{g.Name})

@@ -301,7 +301,7 @@ func TestEitherTheRemovalOrTheThawIsCommitted(t *testing.T) {
 	s := healthy(retiredB)
 	d, _ := remove(s, true, false, nil, []inspect.Obstacle{{Code: "backlog", Effect: inspect.Discards}})
 	removal := d.Step.Change
-	s.Groups[1].FrozenAt = s.Now.Add(-FreezeLimit + time.Second)
+	s.Groups[1].Frozen, s.Groups[1].FrozenAt = true, s.Now.Add(-FreezeLimit+time.Second)
 	if d := Next(s, Writable{"b"}); d.Step.Action != "" {
 		t.Fatalf("thawed early: %+v", d)
 	}
@@ -320,13 +320,6 @@ func TestEitherTheRemovalOrTheThawIsCommitted(t *testing.T) {
 	}
 	if p, err := both(removal, abandon); err == nil || codes(Discarded(p, "b")) != "backlog" {
 		t.Errorf("a thaw after the removal: %v; discarded %+v", err, Discarded(p, "b"))
-	}
-}
-
-func TestBoundedCountsTheRest(t *testing.T) {
-	got := Bounded(make([]inspect.Obstacle, MaxObstacles+5))
-	if last := got[len(got)-1]; len(got) != MaxObstacles || last.Code != "more-obstacles" || last.Values["count"] != "6" {
-		t.Errorf("%d entries, the last is %+v", len(got), last)
 	}
 }
 

@@ -56,8 +56,13 @@ func (r Request) retire(s *State) Decision {
 	if r.Examined != nil {
 		commit.IfVersion = r.Examined.Asked.IfVersion
 	}
-	commit.Discards = Bounded(slices.DeleteFunc(found, func(o inspect.Obstacle) bool { return o.Effect == inspect.Waits }))
+	commit.Discards = Bounded(WithoutWaits(found))
 	return take(Step{Action: Commit, Change: commit})
+}
+
+// WithoutWaits deletes the obstacles that a forced removal overrides at no cost.
+func WithoutWaits(all []inspect.Obstacle) []inspect.Obstacle {
+	return slices.DeleteFunc(all, func(o inspect.Obstacle) bool { return o.Effect == inspect.Waits })
 }
 
 // examine returns what the group's leader has found so far, and the next question for it, if any. The first one changes nothing, and
@@ -150,17 +155,35 @@ func (s *State) notUpgraded(force bool) (all []inspect.Obstacle) {
 }
 
 // Writable is the goal that a broker group accepts writes, unless its removal is about to be committed. It is up to the group's leader,
-// because the node that asked for the freeze may have stopped.
+// because the node that asked for the freeze may have stopped. Any replica can name what keeps the group frozen.
 type Writable struct{ Group string }
 
-func (goal Writable) next(s *State) Decision {
+func (goal Writable) next(s *State) (d Decision) {
 	g := s.group(goal.Group)
-	if g == nil || !g.Raft.Leads || g.FrozenAt.IsZero() || s.HasStandby { // with two sites, a freeze belongs to a switch
+	if g == nil || !g.Frozen || s.HasStandby { // with two sites, a freeze belongs to a switch
 		return Decision{}
 	}
+	meta, abandon := &s.Groups[0], inspect.ClusterChange{Kind: inspect.AbandonRemoval, Group: g.Name}
 	_, retired := s.Topology.Retired[g.Name]
-	if left := s.Times.Freeze - s.Now.Sub(g.FrozenAt); left > 0 && retired {
-		return hindered(inspect.Waits, "being-removed", "group", g.Name, "left", inspect.WholeSeconds(left))
+	// Release e2119eae rejects AbandonRemoval. Undoing the retirement rules out a removal too, but moves ordering keys to other queues,
+	// so that is left to the operator.
+	version := s.node(meta.Leader).Version
+	mayReject := version != "" && version != s.node(s.Self).Version
+	switch {
+	case meta.Leader == 0:
+		d = s.unled(meta)
+	case mayReject && retired:
+		d = hindered(inspect.Blocks, "still-frozen", "group", g.Name, "meta", meta.Name, "node", meta.Leader)
+	case mayReject:
+		abandon.Kind = inspect.UnretireGroup // it changes nothing, but confirms that the group is not retired
 	}
-	return take(Step{Action: Thaw, Group: g.Name, Change: inspect.ClusterChange{Kind: inspect.AbandonRemoval, Group: g.Name}})
+	if !g.Raft.Leads {
+		return d
+	}
+	if left := s.Times.Freeze - s.Now.Sub(g.FrozenAt); left <= 0 || !retired {
+		d.Step = Step{Action: Thaw, Group: g.Name, Change: abandon}
+	} else if len(d.Obstacles) == 0 {
+		d = hindered(inspect.Waits, "being-removed", "group", g.Name, "left", inspect.WholeSeconds(left))
+	}
+	return d
 }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -25,6 +26,9 @@ func (goal Replicas) next(s *State) Decision {
 		if g.Request.Pending() && fulfilled(g.Request, members) {
 			return take(Step{Action: ClearRequest, Group: g.Name})
 		}
+		if why := lapsed(g.Request, members, s.Now); why != "" {
+			return take(Step{Action: ClearRequest, Group: g.Name, Request: g.Request, Failure: why})
+		}
 		for _, id := range members.Learners {
 			needed := slices.ContainsFunc(moves, func(m move) bool { return m.to == id }) || s.Bug.Is(inject.KeepLostLearner)
 			if !needed || id == g.Request.Remove {
@@ -40,12 +44,35 @@ func (goal Replicas) next(s *State) Decision {
 		}
 		all.Obstacles = append(all.Obstacles, d.Obstacles...)
 	}
+	if r := g.Request; all.Step.Action == "" && !r.Joined && isMember(members, r.Add) {
+		r.Joined = true
+		all.Step = Step{Action: NoteJoined, Group: g.Name, Request: r}
+	}
 	return all
+}
+
+// RequestLifetime is how long a group's own request for other replicas is pursued.
+const RequestLifetime = 24 * time.Hour
+
+// lapsed returns why a request must be given up, or "". A leader of release e2119eae does not know the request, so it leaves it in place
+// when the operator cancels it there.
+func lapsed(r shard.MemberRequest, m shard.Members, now time.Time) string {
+	switch {
+	case r.Joined && !isMember(m, r.Add):
+		return "the new replica has been removed"
+	case r.Since != 0 && now.Sub(time.UnixMilli(r.Since)) > RequestLifetime:
+		return "the change has not finished within a day"
+	}
+	return ""
+}
+
+func isMember(m shard.Members, id uint64) bool {
+	return slices.Contains(m.Voters, id) || slices.Contains(m.Learners, id)
 }
 
 func fulfilled(r shard.MemberRequest, m shard.Members) bool {
 	added := r.Add == 0 || slices.Contains(m.Voters, r.Add)
-	return added && !slices.Contains(m.Voters, r.Remove) && !slices.Contains(m.Learners, r.Remove)
+	return added && !isMember(m, r.Remove)
 }
 
 // moves returns what is left to do in a group. The replicas that are down come first, because the group lacks them already.

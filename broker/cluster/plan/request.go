@@ -1,10 +1,8 @@
 package plan
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/contrailmq/contrail/broker/base/inject"
@@ -44,6 +42,20 @@ func (r Request) next(s *State) Decision {
 
 // ErrOutdated means that a removal has to be checked again.
 var ErrOutdated = errors.New("the cluster's topology has changed since the last check; try again")
+
+// errNotAudited keeps a removal from replacing the list of the previous one too early.
+var errNotAudited = errors.New("the audit log does not have the previous removal yet; try again")
+
+// Passes reports whether an error of Apply can pass by itself.
+func Passes(err error) bool { return errors.Is(err, ErrOutdated) || errors.Is(err, errNotAudited) }
+
+// Check returns why a change is invalid, or nil.
+func Check(s *State, c inspect.ClusterChange) error {
+	if _, err := Apply(s, c); !Passes(err) {
+		return err
+	}
+	return nil
+}
 
 // Apply returns the topology with a change, which the meta group's leader then commits. It covers all kinds but add-group, which needs
 // the nodes' addresses. s needs only its Topology, Layout and Now.
@@ -86,11 +98,10 @@ func applyRemoval(s *State, c inspect.ClusterChange) (topology.Topology, error) 
 	if c.IfVersion != 0 && c.IfVersion != old.Version && !s.Bug.Is(inject.RemoveAfterThaw) {
 		return old, ErrOutdated
 	}
-	p.LastDiscard = nil
-	if len(c.Discards) > 0 {
-		list, _ := json.Marshal(c.Discards) // strings always encode
-		p.LastDiscard = &topology.Discard{Group: c.Group, List: list}
+	if d := old.LastDiscard; d != nil && !d.Audited {
+		return old, errNotAudited
 	}
+	p.LastDiscard = &topology.Discard{Group: c.Group, Packed: pack(c.Discards)}
 	return p, nil
 }
 
@@ -101,32 +112,4 @@ func Finished(p topology.Topology, c inspect.ChangeProgress) topology.Topology {
 	}
 	node, _ := strconv.ParseUint(c.Subject, 10, 64) // drainProgress has formatted it
 	return p.DrainDone(node)
-}
-
-// Discarded returns what the removal of a broker group has given up. The topology keeps that only until the next removal.
-func Discarded(p topology.Topology, group string) (list []inspect.Obstacle) {
-	r := p.Retired[group]
-	if d := p.LastDiscard; d != nil && d.Group == group && json.Unmarshal(d.List, &list) == nil {
-		return list
-	}
-	wasLast := r.RemovedAt != 0
-	for _, other := range p.Retired {
-		wasLast = wasLast && other.RemovedAt <= r.RemovedAt
-	}
-	if wasLast || r.RemovedAt != 0 && !r.Forced {
-		return nil
-	}
-	return []inspect.Obstacle{inspect.NewObstacle(inspect.MayDiscard, "removed-earlier", "group", group)}
-}
-
-// MaxObstacles limits a list of obstacles, so that it fits into the topology and into an audit record.
-const MaxObstacles = 200
-
-// Bounded cuts a list to MaxObstacles. Its last entry then counts the rest.
-func Bounded(all []inspect.Obstacle) []inspect.Obstacle {
-	if len(all) <= MaxObstacles {
-		return all
-	}
-	kept := slices.Clone(all[:MaxObstacles-1])
-	return append(kept, inspect.NewObstacle(inspect.MayDiscard, "more-obstacles", "count", len(all)-len(kept)))
 }

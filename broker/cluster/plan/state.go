@@ -32,6 +32,7 @@ type Group struct {
 	Raft      shard.Status        // of this node's replica; it says nothing about the group if that is Elsewhere
 	Request   shard.MemberRequest // unknown if the group is Elsewhere
 	Preferred uint64              // its leader according to the configuration, or 0
+	Frozen    bool                // whether this node's replica rejects writes
 	// FrozenAt is when a removal last relied on the group's freeze, or when this leader found it. It is zero if there is none.
 	FrozenAt time.Time
 }

@@ -51,7 +51,8 @@ func (r *Remnant) noteCommand(k entry.Kind, body []byte) (err error) {
 		switch {
 		case s.Name == "access":
 			r.noteChange("users or their permissions were changed")
-		case s.Name == shard.MemberRequestSetting, s.Name == fork.KnownSetting, s.Name == fork.LeftoversSetting, strings.HasPrefix(s.Name, businessid.HistoryPrefix):
+		case s.Name == shard.MemberRequestSetting, s.Name == shard.MemberJoinedSetting,
+			s.Name == fork.KnownSetting, s.Name == fork.LeftoversSetting, strings.HasPrefix(s.Name, businessid.HistoryPrefix):
 			// These are the broker's own records.
 		default:
 			r.noteChange("the cluster's setting %q was changed", s.Name)

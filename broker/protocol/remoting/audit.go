@@ -66,10 +66,8 @@ type auditSubject struct {
 	state func() audit.Values
 	// respond, if set, completes the record from the body of a successful response.
 	respond func(r *audit.Record, body []byte)
-	// complete, if set, is like respond, but is called last and for any outcome.
-	complete func(r *audit.Record, body []byte)
-	inList   bool // the request has a list of resources, and stops at the first error
-	before   audit.Values
+	inList  bool // the request has a list of resources, and stops at the first error
+	before  audit.Values
 }
 
 // auditRecord returns a record with the user and address of request f, which another replica may have relayed.
@@ -156,9 +154,6 @@ func (s *auditSubject) record(r audit.Record, details audit.Values, code int, re
 		r.Changes = nil
 	} else if r.Outcome == audit.Failed && s.inList && len(r.Changes) > 0 { // the request failed at a later entry
 		r.Outcome, r.Reason = audit.OK, ""
-	}
-	if s.complete != nil {
-		s.complete(&r, body)
 	}
 	return r, true
 }

@@ -235,11 +235,11 @@ func transferSubject(c *conn, f *wire.Frame) []auditSubject {
 func topologySubject(_ *conn, f *wire.Frame) []auditSubject {
 	var change inspect.ClusterChange
 	_ = json.Unmarshal(f.Body, &change)
-	if change.DryRun || change.BetweenNodes() {
+	if change.DryRun || slices.Contains([]string{inspect.Address, inspect.PlanOf, inspect.Offer}, change.Kind) {
 		return nil
 	}
-	change.Discards = nil // recordDiscards has them
-	s := auditSubject{resource: audit.Resource("brokerGroup", change.Group), details: audit.ValuesOf(change), complete: recordDiscards}
+	change.Discards, change.Removal = nil, nil // the meta group's leader records what a removal has discarded
+	s := auditSubject{resource: audit.Resource("brokerGroup", change.Group), details: audit.ValuesOf(change)}
 	if slices.Contains([]string{inspect.AddGroup, inspect.DrainOf, inspect.Undrain}, change.Kind) {
 		s.action = "cluster." + change.Kind // as for the same changes through the API
 	}
@@ -248,17 +248,6 @@ func topologySubject(_ *conn, f *wire.Frame) []auditSubject {
 		s.resource = audit.Resource("node", strconv.FormatUint(change.Node, 10))
 	}
 	return []auditSubject{s}
-}
-
-// recordDiscards lists what a forced removal has given up, or may have if its outcome is unknown.
-func recordDiscards(r *audit.Record, body []byte) {
-	var result inspect.ChangeResult
-	if r.Outcome != audit.OK && r.Outcome != audit.Unknown || json.Unmarshal(body, &result) != nil {
-		return
-	}
-	for _, o := range result.Discards {
-		r.Changes = append(r.Changes, audit.Change{Name: o.Code, Before: o.Text, After: "discarded"})
-	}
 }
 
 // retentionSubject exempts a dry run.

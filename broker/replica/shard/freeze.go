@@ -44,13 +44,7 @@ type FreezeChange struct {
 	Ticket         ThawTicket // for a thaw
 }
 
-// Freeze stores the pending offset commits and then stops all writes, or allows writes again. It must be called on the
-// leader.
-func (s *Shard) Freeze(ctx context.Context, on bool) error {
-	return s.ChangeFreeze(ctx, FreezeChange{Freeze: on})
-}
-
-// ChangeFreeze is like Freeze, for requests that can be delayed on their way.
+// ChangeFreeze stores the pending offset commits and then stops all writes, or allows writes again. It must be called on the leader.
 func (s *Shard) ChangeFreeze(ctx context.Context, c FreezeChange) error {
 	if c.Freeze && !s.Frozen() {
 		s.storeOffsets()
@@ -97,7 +91,7 @@ func (s *proposer) frozen() bool {
 	return s.fenced.Load() || len(value) > 0 && string(value) == strconv.FormatUint(s.opts.Epoch.Term, 10)
 }
 
-// freezes reports whether c comes from Freeze.
+// freezes reports whether c comes from ChangeFreeze.
 func (c *command) freezes() bool {
 	return c.kind == entry.KindSetting && bytes.HasPrefix(c.body, []byte(`{"name":"`+frozenSetting+`"`))
 }

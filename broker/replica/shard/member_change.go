@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -74,11 +75,16 @@ func (st *Status) KeepsMajority(add, remove uint64) bool {
 // MemberRequestSetting holds the group's MemberRequest. It is in the log so that the next leader carries on.
 const MemberRequestSetting = "member-request"
 
+// MemberJoinedSetting holds a copy of the request whose new replica has joined. It is a setting of its own, so that a late write cannot
+// undo a later request.
+const MemberJoinedSetting = "member-request-joined"
+
 // A MemberRequest is an operator's request to add a replica, to remove one, or both. An ID of 0 means none.
 type MemberRequest struct {
 	Add    uint64 `json:"add,omitempty"`
 	Remove uint64 `json:"remove,omitempty"`
 	Since  int64  `json:"since,omitempty"` // Unix ms
+	Joined bool   `json:"-"`               // whether the replica on Add has been a member since
 }
 
 // storedRequest has the Epoch.Term of a request, which lapses with the next promotion because it names the nodes of one site.
@@ -102,16 +108,21 @@ func (s *Shard) RequestedMembers() MemberRequest {
 	if len(value) == 0 || json.Unmarshal(value, &r) != nil || r.Epoch != s.opts.Epoch.Term {
 		return MemberRequest{}
 	}
+	r.Joined = bytes.Equal(value, s.catalog.Setting(MemberJoinedSetting))
 	return r.MemberRequest
 }
 
-// RequestMembers replaces the group's request, and waits until that is applied. The zero value clears it.
+// RequestMembers replaces the group's request, and waits until that is applied. The zero value clears it. If r.Joined is set, only
+// that is stored.
 func (s *Shard) RequestMembers(ctx context.Context, r MemberRequest) error {
 	return s.do(ctx, s.requestCommand(r))
 }
 
 func (s *Shard) requestCommand(r MemberRequest) command {
 	setting := catalog.Setting{Name: MemberRequestSetting}
+	if r.Joined {
+		setting.Name = MemberJoinedSetting
+	}
 	if r.Pending() {
 		setting.Value, _ = json.Marshal(storedRequest{r, s.opts.Epoch.Term}) // numbers always encode
 	}

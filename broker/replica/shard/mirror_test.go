@@ -122,7 +122,7 @@ func TestFreezeLastsForOneEpoch(t *testing.T) {
 		}
 	}
 	for _, want := range []error{ErrFrozen, nil, ErrFrozen} {
-		if err := s.Freeze(t.Context(), want != nil); err != nil {
+		if err := s.ChangeFreeze(t.Context(), FreezeChange{Freeze: want != nil}); err != nil {
 			t.Fatal(err)
 		}
 		write(want)
@@ -135,4 +135,15 @@ func TestFreezeLastsForOneEpoch(t *testing.T) {
 	s, _ = openAs(t, fs, false, Epoch{Term: 1000, Start: end, Fork: func(uint64) End { return end },
 		SetAside: func(Remainder) error { return nil }})
 	write(nil)
+}
+
+func TestJoiningDoesNotAffectALaterRequest(t *testing.T) {
+	s, _ := openAs(t, vfs.NewMem(), false, Epoch{})
+	defer s.Close()
+	first, joined, later := MemberRequest{Add: 4, Since: 1}, MemberRequest{Add: 4, Since: 1, Joined: true}, MemberRequest{Add: 4, Since: 2}
+	for i, step := range [][2]MemberRequest{{first, first}, {joined, joined}, {later, later}, {joined, later}, {{}, {}}} {
+		if err := s.RequestMembers(t.Context(), step[0]); err != nil || s.RequestedMembers() != step[1] {
+			t.Errorf("step %d: got %+v, %v; want %+v", i, s.RequestedMembers(), err, step[1])
+		}
+	}
 }

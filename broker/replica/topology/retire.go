@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 )
@@ -17,10 +16,11 @@ type Retirement struct {
 	Forced    bool  `json:"forced,omitempty"` // whether the removal was allowed to discard messages
 }
 
-// Discard lists what the forced removal of a broker group has given up.
+// Discard lists what the removal of a broker group has given up.
 type Discard struct {
-	Group string          `json:"group"`
-	List  json.RawMessage `json:"list"` // of inspect.Obstacle
+	Group   string `json:"group"`
+	Packed  []byte `json:"packed"`            // a JSON array of inspect.Obstacle, compressed with gzip
+	Audited bool   `json:"audited,omitempty"` // whether the audit log has the list
 }
 
 // CheckRetirable returns an error unless the cluster has or had the group, and can do without it.
@@ -80,6 +80,17 @@ func (p Topology) AbandonRemoval(group string) (Topology, error) {
 		return p, fmt.Errorf("broker group %s has already been removed", group)
 	}
 	return p.next(), nil
+}
+
+// DiscardAudited returns the topology which says that the audit log has the list of a group's removal.
+func (p Topology) DiscardAudited(group string) Topology {
+	d := p.LastDiscard
+	if d == nil || d.Group != group || d.Audited {
+		return p
+	}
+	n := p.next()
+	n.LastDiscard = &Discard{Group: group, Packed: d.Packed, Audited: true}
+	return n
 }
 
 func (p Topology) withRetirement(group string, r Retirement) Topology {

@@ -18,7 +18,7 @@ const (
 func (p Topology) Restored(configured []string, members []uint64) Topology {
 	var n Topology
 	if len(p.Retired) > 0 {
-		n.Retired = maps.Clone(p.Retired)
+		n.Retired, n.LastDiscard = maps.Clone(p.Retired), p.LastDiscard
 	}
 	for _, g := range p.Groups {
 		if !slices.Contains(configured, g.Name) {

@@ -39,7 +39,7 @@ func (n *node) newClusterMember() *member.Member {
 func (n *node) changeOptions() change.Options {
 	r := &n.conf.Replication
 	return change.Options{Founders: r.InitialMembers(), Preferred: r.Preferred, Reserved: n.conf.ReservedAddresses(),
-		CheckName: n.conf.External.CheckPortOf, HasStandby: n.site != nil, Describe: health.Describe,
+		CheckName: n.conf.External.CheckPortOf, HasStandby: n.site != nil, Describe: health.Describe, Audit: n.audit.Append,
 		Features: []inspect.Feature{n.site, migrate.Feature(n.objects.Current), replay.Feature(n.objects.Current),
 			inspect.FeatureFunc(n.reports.BackupObstacles)}}
 }

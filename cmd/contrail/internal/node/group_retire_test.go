@@ -2,6 +2,7 @@ package node
 
 import (
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -40,6 +41,15 @@ func TestForcedRemovalListsWhatItDiscards(t *testing.T) {
 		return sender.try(wire.SendMessage, "body", "producerGroup", "shop", "topic", "orders", "queueId", "0",
 			"defaultTopic", service.DefaultTopic, "defaultTopicQueueNums", "1").Code == 0
 	})
+	for _, inUse := range []string{"broker-a", "broker-b"} {
+		for i := range confs {
+			freeze := inspect.ClusterChange{Kind: inspect.Examine, Group: inUse, Force: true, Removal: &inspect.Removal{}}
+			_, err := asOperator(brokerAddr(&confs[i]), freeze)
+			if _, rejected := errors.AsType[*admin.BrokerError](err); !rejected {
+				t.Fatalf("node %d has not refused to freeze %s: %v", i+1, inUse, err)
+			}
+		}
+	}
 	testenv.Await(t, "the retirement", func() error {
 		return client.Change(inspect.ClusterChange{Kind: inspect.RetireGroup, Group: "broker-b", Force: true})
 	})
@@ -64,7 +74,7 @@ func TestForcedRemovalListsWhatItDiscards(t *testing.T) {
 		var log audit.Result
 		page := awaitPage(t, nil, "http://"+confs[1].Console.Listen+"/api/v1/audit?kind=change&outcome=ok", `"records"`)
 		return json.Unmarshal([]byte(page), &log) == nil && slices.ContainsFunc(log.Records, func(r audit.Record) bool {
-			return len(r.Changes) == 2 && r.Changes[1].Name == "unread" && r.Changes[1].Before == result.Discards[1].Text
+			return r.Via == audit.ViaNode && len(r.Changes) == 2 && r.Changes[1].Name == "unread" && r.Changes[1].Before == result.Discards[1].Text
 		})
 	})
 }

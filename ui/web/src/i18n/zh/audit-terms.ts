@@ -78,6 +78,7 @@ const actions: Record<string, string> = {
   'cluster.change-site': '切换站点',
   'cluster.read-lost': '读取未同步的消息',
   'cluster.set-retention': '设置保留策略',
+  'cluster.remove-group': '移除 Broker 组',
   'cluster.undrain': '恢复节点',
   'dead-letter.resend-changed': '修改后重发死信',
   'finding.forget-normal': '取消正常标记',
