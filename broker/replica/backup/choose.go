@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,7 @@ type RestorePlan struct {
 
 	Topology topology.Topology // as it was at that time
 	Meta     string            // the broker group that stores it; empty if it was never changed
+	Unknown  []string          // see Selection.Unknown
 
 	// limit is the time after which entries are dropped, in Unix microseconds. It is Newest unless a time was
 	// requested. To cannot serve as the limit: the leaders' clocks differ, so it could cut off entries that belong to
@@ -60,8 +62,8 @@ func (c *RestorePlan) Bytes() (sum int64) {
 }
 
 // Choose selects the objects needed to restore the state as of to. The zero time selects the newest backup. It reads the
-// manifests and the topology that Select needs, and passes its errors on.
-func Choose(ctx context.Context, s objects.Store, to time.Time) (*RestorePlan, error) {
+// manifests and the topology that Select needs, and passes its errors on. without names the broker groups to leave out.
+func Choose(ctx context.Context, s objects.Store, to time.Time, without ...string) (*RestorePlan, error) {
 	list, err := Names(ctx, s)
 	if err != nil {
 		return nil, err
@@ -69,7 +71,7 @@ func Choose(ctx context.Context, s objects.Store, to time.Time) (*RestorePlan, e
 	if len(list) == 0 {
 		return nil, fmt.Errorf("%s has no backup", s)
 	}
-	c := &chooser{store: s, unread: list, limit: Newest}
+	c := &chooser{store: s, unread: list, limit: Newest, without: slices.Compact(slices.Sorted(slices.Values(without)))}
 	if !to.IsZero() {
 		c.limit = to.UnixMicro()
 	}
@@ -77,10 +79,11 @@ func Choose(ctx context.Context, s objects.Store, to time.Time) (*RestorePlan, e
 }
 
 type chooser struct {
-	store  objects.Store
-	unread []string // names of the backups that are older than those in loaded
-	limit  int64
-	loaded []*Manifest // oldest first
+	store   objects.Store
+	unread  []string // names of the backups that are older than those in loaded
+	limit   int64
+	without []string    // sorted, because all nodes must arrive at the same topology
+	loaded  []*Manifest // oldest first
 }
 
 func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
@@ -91,9 +94,20 @@ func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.store, err)
 	}
+	if len(c.loaded[at].Groups) == 0 {
+		return nil, fmt.Errorf("backup %s has no broker group", c.loaded[at].Name)
+	}
 	meta, history, err := c.history(ctx, c.loaded[at])
 	if err != nil {
 		return nil, err
+	}
+	first := slices.MinFunc(c.loaded[at].Groups, func(a, b Group) int { return cmp.Compare(a.Name, b.Name) }).Name
+	essential := cmp.Or(meta, first)
+	if slices.Contains(c.without, essential) {
+		return nil, fmt.Errorf("broker group %s stores the cluster's topology, users and rules, so it cannot be left out", essential)
+	}
+	if len(c.without) > 0 { // the restore itself changes the topology
+		meta = essential
 	}
 	// A backup misses a group whose replica could not start on the node that listed the groups.
 	known := named(topologyAt(history, c.limit, c.loaded[at]))
@@ -104,17 +118,17 @@ func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 	if err := c.loadUntil(ctx, hasAll); err != nil {
 		return nil, err
 	}
-	selection, err := Select(c.loaded, history, c.limit)
+	selection, err := Select(c.loaded, history, c.limit, c.without...)
 	if err != nil {
 		return nil, err
 	}
 	cover := selection.Cover
 	out := &RestorePlan{Cluster: cover.Cluster, Backup: cover.Name, To: selection.To, Topology: selection.Topology, Meta: meta,
-		limit: c.limit}
+		Unknown: selection.Unknown, limit: c.limit}
 	for _, g := range selection.Groups {
 		chosen, err := c.logOf(g).plan()
 		if err != nil {
-			return nil, fmt.Errorf("broker group %s: %w", g.Name, err)
+			return nil, groupError(g.Name, essential, err)
 		}
 		out.Groups = append(out.Groups, *chosen)
 	}
@@ -124,6 +138,20 @@ func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 		}
 	}
 	return out, nil
+}
+
+// groupError returns the error of one broker group, with the way to restore the others if there is one.
+func groupError(group, essential string, err error) error {
+	if group == essential {
+		return fmt.Errorf("broker group %s: %w", group, err)
+	}
+	return fmt.Errorf("broker group %s: %w; otherwise %s", group, err, WithoutAdvice(group))
+}
+
+// GroupError returns the error for a broker group that could not be restored.
+func (c *RestorePlan) GroupError(group string, err error) error {
+	first := slices.MinFunc(c.Groups, func(a, b GroupPlan) int { return cmp.Compare(a.Name, b.Name) }).Name
+	return groupError(group, cmp.Or(c.Meta, first), err)
 }
 
 // loadUntil loads manifests, newest first, until enough returns true or none is left.

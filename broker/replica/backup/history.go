@@ -31,8 +31,11 @@ func (c *chooser) history(ctx context.Context, cover *Manifest) (meta string, ch
 			continue
 		}
 		changes, err = c.logOf(Selected{&g, cover}).history(ctx, c.store)
+		if err != nil && slices.Contains(c.without, g.Name) {
+			continue
+		}
 		if err != nil {
-			return "", nil, fmt.Errorf("broker group %s: %w", g.Name, err)
+			return "", nil, groupError(g.Name, groups[0].Name, err)
 		}
 		if len(changes) > 0 {
 			return g.Name, changes, nil

@@ -26,6 +26,7 @@ type Selection struct {
 	To       int64     // time up to which all groups are complete, in Unix microseconds
 	Groups   []Selected
 	Topology topology.Topology // as it was at the chosen time, so it names the groups that stay removed
+	Unknown  []string          // the groups to leave out that the backups do not mention
 }
 
 // Selected is a broker group to restore.
@@ -64,21 +65,24 @@ func (e *LackError) Error() string {
 		if l.RemovedAt > 0 {
 			choices = append(choices, "restore with --to "+formatTime(l.RemovedAt+999)+" or later to leave it removed")
 		}
-		if len(choices) > 0 {
-			line += ": " + strings.Join(choices, ", or ")
-		}
-		lines = append(lines, line)
+		lines = append(lines, line+": "+strings.Join(append(choices, WithoutAdvice(l.Group)), ", or "))
 	}
 	return strings.Join(lines, "\n")
 }
 
+// WithoutAdvice says how to restore the other broker groups if one cannot be restored.
+func WithoutAdvice(group string) string {
+	return "add --without-group " + group + " to restore the others and give up all of its messages"
+}
+
 // Select decides which broker groups a restore to the time to, in Unix microseconds, returns. These are all groups that
 // existed then, including those that were removed later. If the backups lack one of them, the error is a *LackError.
+// The groups in without are left out, and count as removed by force at that time, so that none starts again at offset 0.
 //
 // backups are ordered oldest first and must not be empty. Select reads only the Name, Born and Moment of their groups.
 // history lists the versions of the topology in order, up to the end of the meta group's log in the backup that covers to.
 // Versions that were replaced by that time may be left out. Select is pure.
-func Select(backups []*Manifest, history []TopologyChange, to int64) (*Selection, error) {
+func Select(backups []*Manifest, history []TopologyChange, to int64, without ...string) (*Selection, error) {
 	at, err := coverOf(backups, to)
 	if err != nil {
 		return nil, err
@@ -88,9 +92,9 @@ func Select(backups []*Manifest, history []TopologyChange, to int64) (*Selection
 		return nil, fmt.Errorf("the cluster was created after %s", formatTime(to))
 	}
 	out := &Selection{Cover: cover, To: min(to, cover.Moment()), Topology: topologyAt(history, to, cover)}
-	lacks := &LackError{To: to}
-	for _, name := range candidates(backups[:at+1], history, out) {
-		if out.Topology.Retired[name].Removed {
+	lacks, names := &LackError{To: out.To}, candidates(backups[:at+1], history, out)
+	for _, name := range names {
+		if out.Topology.Retired[name].Removed || slices.Contains(without, name) {
 			continue
 		}
 		g := recordOf(backups, name, to)
@@ -101,7 +105,6 @@ func Select(backups []*Manifest, history []TopologyChange, to int64) (*Selection
 		case g.Group != nil:
 			lack.Until, lack.BackedUp = g.Moment, true
 			lacks.Groups = append(lacks.Groups, lack)
-		case lack.RemovedAt == 0: // it had stored nothing yet, or a salvaged node held no replica of it
 		case !createdAfter(backups, history, name, to):
 			lack.Until = max(0, additionOf(history, name)-1)
 			lacks.Groups = append(lacks.Groups, lack)
@@ -109,6 +112,12 @@ func Select(backups []*Manifest, history []TopologyChange, to int64) (*Selection
 	}
 	if len(lacks.Groups) > 0 {
 		return nil, lacks
+	}
+	for _, name := range without {
+		if !slices.Contains(names, name) {
+			out.Unknown = append(out.Unknown, name)
+		}
+		out.Topology, _ = out.Topology.Retire(name, out.To/1000).RemoveGroup(name, out.To/1000, true) // it is retired
 	}
 	return out, nil
 }

@@ -89,7 +89,9 @@ func TestSelect(t *testing.T) {
 		{"deleted from the configuration", "10 backup a b; 20 backup a", 0, "a:20", nil},
 		{"deleted from it around that time", "10 backup a b; 20 backup a", 15, "", []Lack{{"b", 10 * second, true, 0}}},
 		{"deleted from it long before", "10 backup a b; 20 backup a; 30 backup a", 25, "a:30", nil},
-		{"salvaged without it", "5 add c; 10 backup a", 0, "a:10", nil},
+		{"no backup has an added group", "5 add c; 10 backup a", 0, "", []Lack{{"c", 5*second - 1, false, 0}}},
+		{"no backup has a retired group", "5 retire b; 10 backup a", 0, "", []Lack{{"b", 0, false, 0}}},
+		{"before a group that no backup has", "5 add c; 10 backup a", 4, "a:10", nil},
 	} {
 		backups, history := story(t, c.steps)
 		to := c.to * second
@@ -98,6 +100,14 @@ func TestSelect(t *testing.T) {
 		}
 		s, err := Select(backups, history, to)
 		if lack, ok := errors.AsType[*LackError](err); ok && reflect.DeepEqual(lack.Groups, c.lacks) {
+			name := c.lacks[0].Group
+			s, err := Select(backups, history, to, name)
+			if err != nil || len(s.Groups) != 1 || !strings.Contains(lack.Error(), "--without-group "+name) {
+				t.Fatalf("%s, without %s: got %+v, %v after %v", c.name, name, s, err, lack)
+			}
+			if r := s.Topology.Retired[name]; !r.Removed || !r.Forced || r.RemovedAt != s.To/1000 || len(s.Topology.Groups)+len(s.Unknown) > 0 {
+				t.Errorf("%s, without %s: got %+v", c.name, name, s)
+			}
 			continue
 		}
 		if err != nil || c.lacks != nil {
@@ -232,6 +242,19 @@ func testRestoreAroundRemoval(t *testing.T, filler int) {
 			t.Errorf("%v: the restored log has the topology %s, want %s", to, got, want.Encode())
 		}
 	}
+}
+
+func TestRestoreWithoutAGroup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRemoval(t, 1)
+		plan, err := Choose(t.Context(), r.store, r.before, "typo", "broker-b")
+		if err != nil || len(plan.Groups) != 1 || !plan.Topology.Retired["broker-b"].Forced || !slices.Equal(plan.Unknown, []string{"typo"}) {
+			t.Errorf("got %+v, %v", plan, err)
+		}
+		if _, err := Choose(t.Context(), r.store, r.after, "broker-a"); err == nil {
+			t.Error("the meta group can be left out")
+		}
+	})
 }
 
 // The objects of a removed group are deleted with its last backup, and not before. A restore then still knows what it lacks.

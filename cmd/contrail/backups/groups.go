@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/cluster/meta"
+	"github.com/contrailmq/contrail/broker/cluster/plan"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -23,7 +24,15 @@ func (r *restorer) checkGroups() error {
 				c.ID, c.InitialMembers())
 		}
 	}
+	for _, name := range r.plan.Unknown {
+		if !slices.Contains(configured, name) {
+			return fmt.Errorf("--without-group: neither the backups nor the configuration have a broker group %.100q", name)
+		}
+	}
 	r.topology = r.plan.Topology.Restored(configured, r.members())
+	if len(r.without) > 0 { // the cluster's first leader audits this list, and thereby commits the topology
+		r.topology.LastDiscard = plan.NotRestored(r.without)
+	}
 	if !c.On() || r.standby { // a single node runs no added group, and a standby gets the addresses from its own site
 		r.topology.Groups = nil
 	}
@@ -51,14 +60,16 @@ func (r *restorer) checkGroups() error {
 func (r *restorer) describeGroups(running, inBackup []string) {
 	for _, name := range running {
 		if !slices.Contains(inBackup, name) {
-			fmt.Fprintf(r.out, "broker group %s is not in the backup and will start empty\n", name)
+			fmt.Fprintf(r.out, "broker group %s is not in the backup and will start empty; if the old cluster had it, restore again with --without-group %[1]s, because clients remember its offsets\n", name)
 		}
 	}
 	for _, g := range r.topology.Groups {
 		fmt.Fprintf(r.out, "broker group %s is not in the configuration; it stays an added group, and the nodes choose its port\n", g.Name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.topology.Retired)) {
-		if r.topology.Retired[name].Removed {
+		if slices.Contains(r.without, name) {
+			fmt.Fprintf(r.out, "broker group %s is left out and counts as removed by force; its messages are lost\n", name)
+		} else if r.topology.Retired[name].Removed {
 			fmt.Fprintf(r.out, "broker group %s was removed before that time and stays removed\n", name)
 		} else {
 			fmt.Fprintf(r.out, "broker group %s stays retired; to send to it again, run contrail cluster retire-group --undo %[1]s\n", name)

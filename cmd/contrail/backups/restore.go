@@ -38,6 +38,7 @@ func RestoreCommand() *cobra.Command {
 // Restore is like RestoreCommand, without the flags for a node's settings. load returns the configuration of the node to restore.
 func Restore(load func() (config.Config, error)) *cobra.Command {
 	p, to, standby := &storeFlags{}, "", false
+	var without []string
 	c := &cobra.Command{
 		Use: "restore LOCATION", Short: "Restore a node's data directory from a backup, before the node's first start", Args: cli.ArgsFromUse,
 		Example: "  contrail restore /mnt/backups --config /etc/contrail/node.yaml",
@@ -46,7 +47,7 @@ func Restore(load func() (config.Config, error)) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			r := &restorer{out: cmd.OutOrStdout()}
+			r := &restorer{out: cmd.OutOrStdout(), without: slices.Compact(slices.Sorted(slices.Values(without)))}
 			rate, err := p.rateLimit()
 			if err == nil {
 				r.conf, err = load()
@@ -59,7 +60,7 @@ func Restore(load func() (config.Config, error)) *cobra.Command {
 			}
 			if err == nil {
 				r.store = backup.Paced(r.store, rate)
-				r.plan, err = backup.Choose(cmd.Context(), r.store, at)
+				r.plan, err = backup.Choose(cmd.Context(), r.store, at, r.without...)
 			}
 			if err != nil {
 				return err
@@ -73,6 +74,8 @@ func Restore(load func() (config.Config, error)) *cobra.Command {
 	endpointFlag(c.Flags())
 	c.Flags().StringVar(&to, "to", "", "point in time to restore, such as 2026-12-24T08:15:00+01:00 (default: the newest backup)")
 	c.Flags().BoolVar(&p.withoutTrail, "without-trail", false, "do not restore the trail; rebuild it from the restored log")
+	c.Flags().StringSliceVar(&without, "without-group", nil,
+		"broker groups to give up, with all of their messages; they count as removed by force")
 	c.Flags().BoolVar(&standby, "standby", false, "restore a node of the standby site, which then follows the primary")
 	c.Flags().StringVar(&p.rate, "rate", "0", "maximum bytes per second to read from the backup; 0 means no limit")
 	return c
@@ -99,6 +102,7 @@ type restorer struct {
 	trail   bool // whether the trail is restored too
 	until   clickhouse.Until
 	standby bool
+	without []string // the broker groups to leave out, sorted
 
 	topology topology.Topology // the one with which the restored cluster starts
 }
@@ -108,6 +112,8 @@ func (r *restorer) setStandby(standby bool) error {
 	switch {
 	case standby && r.conf.Site.Peer == "":
 		return errors.New("--standby requires the site settings (docs/standby.md)")
+	case standby && len(r.without) > 0:
+		return errors.New("a standby needs every broker group of the primary, so --standby rules out --without-group")
 	case !standby && r.conf.Site.StartsAsStandby():
 		return errors.New("site.startAs is standby: add --standby, or remove that setting to restore a primary")
 	}
@@ -179,7 +185,7 @@ func (r *restorer) run(cmd *cobra.Command) error {
 	for i := range r.plan.Groups {
 		err = r.group(cmd, &r.plan.Groups[i])
 		if err != nil {
-			return fmt.Errorf("broker group %s: %w; empty %s before you try again", r.plan.Groups[i].Name, err, dir)
+			return r.plan.GroupError(r.plan.Groups[i].Name, fmt.Errorf("%w; empty %s before you try again", err, dir))
 		}
 	}
 	if err := r.saveTopology(); err != nil {
@@ -200,7 +206,7 @@ func (r *restorer) run(cmd *cobra.Command) error {
 	}
 	fmt.Fprintf(r.out, "%s now holds cluster %s as of %s\n", dir, r.plan.Cluster, formatTime(r.plan.To))
 	if n := len(r.members()); n > 1 && !r.standby {
-		fmt.Fprintf(r.out, "restore all of the nodes %v to the same point in time, then start them\n", r.members())
+		fmt.Fprintf(r.out, "restore all of the nodes %v with the same flags, then start them\n", r.members())
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func (s *salvage) run(cmd *cobra.Command, o backup.Options) error {
 	fmt.Fprintf(s.out, "\ncreated backup %s in %s; total size %s\n", created.Name, o.Store, size(created.Bytes()))
 	for _, group := range groups {
 		if newest := logs[group].NewestMicros; newest == 0 {
-			fmt.Fprintf(s.out, "broker group %s: LOST, because this node held no replica of it\n", group)
+			fmt.Fprintf(s.out, "broker group %s: LOST, because this node held no replica of it; restore with --without-group %[1]s\n", group)
 		} else {
 			fmt.Fprintf(s.out, "broker group %s: complete up to %s\n", group, formatTime(roundUp(newest)))
 		}
