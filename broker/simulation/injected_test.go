@@ -94,7 +94,7 @@ var injections = []injection{
 	{"a follower deletes by its own settings", 30, bug(inject.FollowerDeletesAlone)},
 	{"the leader deletes by its own settings", 60, bug(inject.LeaderDecidesAlone)},
 	{"the leader deletes by its own clock", 10, focused(FocusKeep, bug(inject.LeaderDecidesAlone))},
-	{"a replica leads without a lost file", 30, focused(FocusKeep, bug(inject.IgnoreGaps))},
+	{"a replica leads without a lost file", 60, focused(FocusKeep, bug(inject.IgnoreGaps))},
 	{"deduplication window lost at a restart", 10, focused(FocusDedup, bug(inject.ForgetIdentities))},
 	{"deduplication overlooks sends in progress", 5, focused(FocusDedup, bug(inject.SkipClaims))},
 	{"deduplication within one broker group only", 5, focused(FocusDedup, bug(inject.AskNoSibling))},

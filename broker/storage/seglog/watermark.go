@@ -132,6 +132,9 @@ func (w *watermark) writeLocked(p syncPoint) error {
 	}
 	p.encode(&w.buf)
 	if _, err := w.file.WriteAt(w.buf[:], 0); err != nil {
+		// A partial write would leave no valid watermark, on a disk that has just shown that it may lose the log's end too.
+		w.written.encode(&w.buf)
+		_, _ = w.file.WriteAt(w.buf[:], 0)
 		return err
 	}
 	w.written, w.dirty = p, true

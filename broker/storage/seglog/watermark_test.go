@@ -124,3 +124,24 @@ func TestLossInASealedSegmentIsCorruption(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedWriteKeepsThePreviousWatermark(t *testing.T) {
+	disk, fails := vfs.NewMem(), false
+	l, err := Open(&vfs.Fault{FS: disk, Hook: func(op vfs.Op, name string) error {
+		if fails && op == vfs.OpWrite && name == "log/"+WatermarkFile {
+			fails = false
+			return errors.New("input/output error")
+		}
+		return nil
+	}}, "log", small)
+	require(t, err)
+	defer l.Close()
+	appendAndSync(t, l, 3, 40)
+	fails = true
+	if err := l.watermark.raise(syncPoint{seq: 1, index: 4}, l.watermark.epoch); err == nil {
+		t.Fatal("the write did not fail")
+	}
+	if index, err := SyncedIndex(disk, "log"); index != 3 {
+		t.Errorf("the watermark is at entry %d (%v), want 3", index, err)
+	}
+}
