@@ -108,12 +108,12 @@ func (m *MissingTopics) logOverdue() {
 // all asks all nodes for their failed lookups. It also returns the nodes that did not respond, and whether any node's list
 // is full.
 func (m *MissingTopics) all() (topics []missing.Topic, silent []string, full bool) {
-	reports := groups.AskOthers(m.Groups, func(addr string) missing.Report {
+	asked, reports := groups.AskOthers(m.Groups, func(addr string) missing.Report {
 		report, _ := missingTopicsCall.Once(addr, missingTimeout, []rpc.Field{{Name: "missingTopics", Value: "true"}}) // see silent
 		return report
 	})
 	own := m.Own()
-	for i, p := range m.Groups.Others() {
+	for i, p := range asked {
 		if reports[i].Topics == nil { // an earlier release responds with another kind of report
 			silent = append(silent, p.Name)
 		}

@@ -18,12 +18,12 @@ const (
 // UnreachedHosts asks all nodes for the hosts that keep fetching routes without connecting to a broker.
 func UnreachedHosts(set *groups.Set, tracker *reach.Tracker) *api.UnreachedHosts {
 	now := time.Now()
-	reports := groups.AskOthers(set, func(addr string) reach.Report {
+	asked, reports := groups.AskOthers(set, func(addr string) reach.Report {
 		report, _ := reachCall.Once(addr, reachTimeout, peer.None{}) // an empty report counts as incomplete
 		return report
 	})
 	out := &api.UnreachedHosts{Hosts: []api.UnreachedHost{}, IncompleteNodes: []string{}}
-	for i, p := range set.Others() {
+	for i, p := range asked {
 		if reports[i].At.IsZero() || reports[i].Full {
 			out.IncompleteNodes = append(out.IncompleteNodes, p.Name)
 		}

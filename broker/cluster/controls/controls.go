@@ -111,7 +111,7 @@ func (s *Sharing) Sync(push bool) (unconfirmed []uint64) {
 	}
 	var mu sync.Mutex
 	var requests sync.WaitGroup
-	for _, p := range s.Groups.Others() {
+	for _, p := range s.Groups.Remaining() {
 		requests.Go(func() {
 			addr := p.Brokers[s.Groups.Meta().Name]
 			r, err := controlsCall.Once(addr, controlsTimeout, q)

@@ -77,14 +77,26 @@ func (s *Set) GRPCOthers() (all []string) {
 	return all
 }
 
-// AskOthers calls ask with the address of each other node at the same time. The results are in the order of Others.
-func AskOthers[R any](s *Set, ask func(addr string) R) []R {
-	others := s.Others()
+// HasLeft reports whether another node has been drained, has no replica and is unreachable. It stays in the configuration, but no answer
+// depends on it.
+func (s *Set) HasLeft(id uint64) bool {
+	_, drained := s.Topology().Drained[id]
+	return drained && id != s.Self && s.Net != nil && !s.Net.Connected(id) && !s.HoldsReplica(id)
+}
+
+// Remaining returns the other nodes, except those that have left.
+func (s *Set) Remaining() []Node {
+	return slices.DeleteFunc(s.Others(), func(n Node) bool { return s.HasLeft(n.ID) })
+}
+
+// AskOthers calls ask with the address of each Remaining node at the same time. It returns those nodes, and the results in their order.
+func AskOthers[R any](s *Set, ask func(addr string) R) ([]Node, []R) {
+	others := s.Remaining()
 	results := make([]R, len(others))
 	var requests sync.WaitGroup
 	for i, n := range others {
 		requests.Go(func() { results[i] = ask(n.Brokers[s.Meta().Name]) })
 	}
 	requests.Wait()
-	return results
+	return others, results
 }

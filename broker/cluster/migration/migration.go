@@ -47,12 +47,12 @@ func (m *Node) Engine() *migrate.Engine {
 
 // clusterRejections implements migrate.Engine.Rejections.
 func (m *Node) clusterRejections() (all migrate.Rejections, unknown []string) {
-	reports := groups.AskOthers(m.Groups, func(addr string) migrate.Rejections {
+	asked, reports := groups.AskOthers(m.Groups, func(addr string) migrate.Rejections {
 		report, _ := rejectionsCall.Pooled(&m.Groups.Meta().Pool, addr, rejectionsTimeout, peer.None{}) // a nil report counts as unknown
 		return report
 	})
 	all = m.Rejected.Recent()
-	for i, p := range m.Groups.Others() {
+	for i, p := range asked {
 		if reports[i] == nil {
 			unknown = append(unknown, p.Name)
 		}

@@ -78,7 +78,7 @@ func (m *Manager) planRetention(stored inspect.StoredRetention, next inspect.Ret
 	brokers := m.Groups.All()
 	plan := inspect.RetentionPlan{Before: agreed(stored.Override), After: agreed(next), Version: stored.Version}
 	for _, k := range nodes {
-		if k.Status == nil {
+		if k.Status == nil && !m.Groups.HasLeft(k.ID) {
 			plan.UnknownNodes = append(plan.UnknownNodes, k.Name)
 		}
 	}
