@@ -45,8 +45,8 @@ node-down:
   en: "{node} is unreachable."
   zh: "{node} 无法连接。"
 node-down.next:
-  en: "Check its process, its log and the network. If it is lost, drain it and replace its replicas."
-  zh: "请检查它的进程、日志和网络。若节点已无法恢复，请排空它并替换其副本。"
+  en: "Check its process, its log, the network, and whether its disk hangs. If it is lost, drain it and replace its replicas."
+  zh: "请检查它的进程、日志、网络，以及磁盘是否卡住。若节点已无法恢复，请排空它并替换其副本。"
 spare-node-down:
   en: "{node} is unreachable, but has no replicas."
   zh: "{node} 无法连接，但其上没有副本。"
@@ -78,11 +78,11 @@ node-unfit.next:
   en: "{advice:phrase}. It returns to service by itself."
   zh: "{advice:phrase}。之后它会自动恢复服务。"
 unfit-disk:
-  en: "cannot write to its data directory, whose disk is read-only or has failed"
-  zh: "无法写入数据目录，其磁盘为只读或已故障"
+  en: "cannot write to its data directory, which is missing or on a read-only or failed disk"
+  zh: "无法写入数据目录：目录已丢失，或其磁盘为只读或已故障"
 unfit-disk-advice:
-  en: "Check the node's disk and its kernel log, and make the file system writable again"
-  zh: "请检查该节点的磁盘和内核日志，并让文件系统恢复可写"
+  en: "If its files are lost, replace the node. Otherwise, check its disk and its kernel log, and make the file system writable again"
+  zh: "若其文件已丢失，请替换该节点；否则请检查它的磁盘和内核日志，并让文件系统恢复可写"
 unfit-stuck:
   en: "has a replica that hangs, usually because its disk does not respond"
   zh: "上有副本卡住，通常是因为磁盘没有响应"

@@ -2,6 +2,8 @@ package fitness
 
 import (
 	"errors"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -45,13 +47,35 @@ func (w *diskWatch) sample() (s Sample) {
 	return s
 }
 
-func probeDisk(set *groups.Set) (s Sample) {
-	set.MeasureDisk()
-	s.Unwritable = unwritable(filepath.Join(set.Dir, "LOCK"))
-	for _, b := range set.All() {
+// A diskProbe belongs to the goroutine of a diskWatch.
+type diskProbe struct {
+	set  *groups.Set
+	logs knownDirs
+}
+
+func (p *diskProbe) run() (s Sample) {
+	p.set.MeasureDisk()
+	s.Unwritable = unwritable(filepath.Join(p.set.Dir, "LOCK"))
+	for _, b := range p.set.All() {
+		s.Unwritable = p.logs.lost(b.LogDir()) || s.Unwritable
 		s.Inodes = s.Inodes || outOfInodes(b.Dir)
 	}
 	return s
+}
+
+// knownDirs holds directories as they were first seen, by path.
+type knownDirs map[string]fs.FileInfo
+
+// lost reports whether a directory has been deleted or replaced. Writes to its open files still succeed, but no restart would find them.
+func (k knownDirs) lost(dir string) bool {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	if k[dir] == nil {
+		k[dir] = info
+	}
+	return !os.SameFile(k[dir], info)
 }
 
 // unwritable reports whether a file's disk has failed. It writes nothing, but tells before a send has to fail.

@@ -18,7 +18,7 @@ const (
 // A Sample says what a node lacks at one moment.
 type Sample struct {
 	LogFailed   bool // a replica has stopped until the next restart
-	Unwritable  bool // the data directory is read-only, or its disk returns errors
+	Unwritable  bool // the data directory is lost or read-only, or its disk returns errors
 	Stuck       bool // a replica's loop or the probe of the disk hangs
 	Inodes      bool
 	Files       bool

@@ -28,7 +28,8 @@ type Options struct {
 func Watch(o Options) (stop func()) {
 	var judge Judge
 	var disk diskWatch
-	stopProbing := disk.start(func() Sample { return probeDisk(o.Groups) })
+	probe := diskProbe{set: o.Groups, logs: knownDirs{}}
+	stopProbing := disk.start(probe.run)
 	stopJudging := rpc.Repeat(sampleInterval, func(now time.Time) { o.apply(judge.Step(now, o.complete(disk.sample())), now) })
 	return func() {
 		stopProbing()

@@ -1,6 +1,9 @@
 package fitness
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -46,6 +49,23 @@ func TestLoadBalancersKeepAnUnfitNodeUnlessAnotherIsBetter(t *testing.T) {
 		o := Options{Stopping: func() bool { return c.stopping }, Nodes: func() []inspect.NodeHealth { return nodes }}
 		if got := o.wantsClients(c.own); got != c.want {
 			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
+
+func TestALostDirectoryIsNoticed(t *testing.T) {
+	known, dir := knownDirs{}, filepath.Join(t.TempDir(), "log")
+	for i, step := range []struct {
+		change func() error
+		lost   bool
+	}{
+		{func() error { return os.Mkdir(dir, 0o700) }, false},
+		{func() error { return os.Rename(dir, dir+".moved") }, true},
+		{func() error { return os.Mkdir(dir, 0o700) }, true},
+		{func() error { return errors.Join(os.Remove(dir), os.Rename(dir+".moved", dir)) }, false},
+	} {
+		if err := step.change(); err != nil || known.lost(dir) != step.lost {
+			t.Errorf("step %d: lost is not %t: %v", i, step.lost, err)
 		}
 	}
 }

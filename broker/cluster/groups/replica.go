@@ -3,6 +3,7 @@ package groups
 import (
 	"cmp"
 	"net/netip"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,6 +59,9 @@ type Observer interface {
 	Word(*journal.Event) string
 	Observe(*journal.Event)
 }
+
+// LogDir returns the directory of the replica's log.
+func (b *Replica) LogDir() string { return filepath.Join(b.Dir, "log") }
 
 // Catalog returns the group's topics and consumer groups, whether or not this node holds a replica.
 func (b *Replica) Catalog() *catalog.State { return cmp.Or(b.CopiedCatalog(), b.Svc.Shard().Catalog()) }

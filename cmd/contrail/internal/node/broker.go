@@ -142,7 +142,7 @@ func (n *node) serviceOptions(b *groups.Replica) service.Options {
 		Transactions: c.Transactions.Settings(c.Log.KeepFor), Priorities: c.Priorities.Settings(),
 		Cluster: c.Cluster, Broker: b.Name, NodeID: c.Node, Version: Version, Roles: c.Roles,
 		NameServer: c.ClientNameServers(b.Store),
-		StoreHost:  b.Store, FS: vfs.OS{}, Dir: filepath.Join(b.Dir, "log"), SegmentBytes: int64(c.Log.SegmentBytes),
+		StoreHost:  b.Store, FS: vfs.OS{}, Dir: b.LogDir(), SegmentBytes: int64(c.Log.SegmentBytes),
 		Durable:         c.Log.Ack == "fdatasync",
 		Retention:       n.retention.Limits,
 		MaxMessage:      int(c.Log.MaxMessage),
