@@ -21,7 +21,7 @@ type RestorePlan struct {
 	Trail   []Trail
 
 	Topology topology.Topology // as it was at that time
-	Meta     string            // the broker group that stores it; empty if it was never changed
+	Meta     string            // the meta group, which stores it
 	Unknown  []string          // see Selection.Unknown
 
 	// limit is the time after which entries are dropped, in Unix microseconds. It is Newest unless a time was
@@ -35,6 +35,7 @@ type RestorePlan struct {
 type GroupPlan struct {
 	Name            string
 	Backup          string // name of the backup that has its last entry
+	To              int64  // time up to which the group is restored, in Unix microseconds
 	Checkpoint      Checkpoint
 	Segments        []Segment
 	Letters         []Letters
@@ -59,6 +60,20 @@ func (c *RestorePlan) Bytes() (sum int64) {
 		sum += c.Trail[i].Bytes
 	}
 	return sum
+}
+
+// sameMoment is how far apart the ends of two broker groups may be without a remark. One backup queries their leaders at the same time.
+const sameMoment = time.Second
+
+// Stale returns the broker groups that end noticeably before another one, oldest first, and the time at which the last group ends. A
+// backup keeps the previous data of a group that has no leader.
+func (c *RestorePlan) Stale() (stale []GroupPlan, latest int64) {
+	for i := range c.Groups {
+		latest = max(latest, c.Groups[i].To)
+	}
+	stale = slices.DeleteFunc(slices.Clone(c.Groups), func(g GroupPlan) bool { return latest-g.To <= sameMoment.Microseconds() })
+	slices.SortStableFunc(stale, func(a, b GroupPlan) int { return cmp.Compare(a.To, b.To) })
+	return stale, latest
 }
 
 // Choose selects the objects needed to restore the state as of to. The zero time selects the newest backup. It reads the
@@ -90,7 +105,7 @@ func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 	if err := c.loadUntil(ctx, c.precedesLimit); err != nil {
 		return nil, err
 	}
-	at, err := coverOf(c.loaded, c.limit)
+	at, err := coverOf(c.loaded, c.limit, c.without)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.store, err)
 	}
@@ -101,13 +116,8 @@ func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 	if err != nil {
 		return nil, err
 	}
-	first := slices.MinFunc(c.loaded[at].Groups, func(a, b Group) int { return cmp.Compare(a.Name, b.Name) }).Name
-	essential := cmp.Or(meta, first)
-	if slices.Contains(c.without, essential) {
-		return nil, fmt.Errorf("broker group %s stores the cluster's topology, users and rules, so it cannot be left out", essential)
-	}
-	if len(c.without) > 0 { // the restore itself changes the topology
-		meta = essential
+	if slices.Contains(c.without, meta) {
+		return nil, fmt.Errorf("broker group %s stores the cluster's topology, users and rules, so it cannot be left out", meta)
 	}
 	// A backup misses a group whose replica could not start on the node that listed the groups.
 	known := named(topologyAt(history, c.limit, c.loaded[at]))
@@ -128,7 +138,7 @@ func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 	for _, g := range selection.Groups {
 		chosen, err := c.logOf(g).plan()
 		if err != nil {
-			return nil, groupError(g.Name, essential, err)
+			return nil, groupError(g.Name, meta, err)
 		}
 		out.Groups = append(out.Groups, *chosen)
 	}
@@ -141,8 +151,8 @@ func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 }
 
 // groupError returns the error of one broker group, with the way to restore the others if there is one.
-func groupError(group, essential string, err error) error {
-	if group == essential {
+func groupError(group, meta string, err error) error {
+	if group == meta {
 		return fmt.Errorf("broker group %s: %w", group, err)
 	}
 	return fmt.Errorf("broker group %s: %w; otherwise %s", group, err, WithoutAdvice(group))
@@ -150,8 +160,7 @@ func groupError(group, essential string, err error) error {
 
 // GroupError returns the error for a broker group that could not be restored.
 func (c *RestorePlan) GroupError(group string, err error) error {
-	first := slices.MinFunc(c.Groups, func(a, b GroupPlan) int { return cmp.Compare(a.Name, b.Name) }).Name
-	return groupError(group, cmp.Or(c.Meta, first), err)
+	return groupError(group, c.Meta, err)
 }
 
 // loadUntil loads manifests, newest first, until enough returns true or none is left.
@@ -235,7 +244,7 @@ func (l *groupLog) plan() (*GroupPlan, error) {
 		return nil, err
 	}
 	out := &GroupPlan{Name: l.Name, Backup: l.From.Name, Checkpoint: base.Checkpoint, Letters: base.Letters, Applied: l.Applied,
-		LettersCopiedAt: base.Moment, Missing: base.Missing}
+		To: min(l.limit, l.Moment), LettersCopiedAt: base.Moment, Missing: base.Missing}
 	for next := base.Segments[0].First; next <= l.Applied; {
 		s := l.segmentWith(next)
 		if s == nil {

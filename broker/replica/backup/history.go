@@ -23,7 +23,7 @@ import (
 )
 
 // history reads the versions of the topology from the requested time to the end of cover. A manifest does not say which
-// broker group stores them, so history tries each, starting with the first name. meta is empty if none has a topology.
+// broker group stores them, so history tries each, starting with the first name. If none has a topology, meta is firstConfigured.
 func (c *chooser) history(ctx context.Context, cover *Manifest) (meta string, changes []TopologyChange, err error) {
 	groups := slices.SortedFunc(slices.Values(cover.Groups), func(a, b Group) int { return cmp.Compare(a.Name, b.Name) })
 	for _, g := range groups {
@@ -35,13 +35,23 @@ func (c *chooser) history(ctx context.Context, cover *Manifest) (meta string, ch
 			continue
 		}
 		if err != nil {
-			return "", nil, groupError(g.Name, groups[0].Name, err)
+			return "", nil, groupError(g.Name, firstConfigured(cover), err)
 		}
 		if len(changes) > 0 {
 			return g.Name, changes, nil
 		}
 	}
-	return "", nil, nil
+	return firstConfigured(cover), nil, nil
+}
+
+// firstConfigured returns the meta group of a backup that has no topology. Such a backup can still have an added group, if that is newer
+// than the meta group's data.
+func firstConfigured(m *Manifest) string {
+	groups := slices.DeleteFunc(slices.Clone(m.Groups), func(g Group) bool { return g.Born > m.Moment() })
+	if len(groups) == 0 { // a leader's clock has moved back
+		groups = m.Groups
+	}
+	return slices.MinFunc(groups, func(a, b Group) int { return cmp.Compare(a.Name, b.Name) }).Name
 }
 
 func (l *groupLog) history(ctx context.Context, s objects.Store) ([]TopologyChange, error) {

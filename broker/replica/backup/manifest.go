@@ -123,14 +123,17 @@ func (m *Manifest) Bytes() (sum int64) {
 }
 
 // Moment returns the time up to which the backup is complete for all groups, in Unix microseconds.
-func (m *Manifest) Moment() int64 {
-	at := int64(0)
+func (m *Manifest) Moment() int64 { return m.earliest(nil).Moment }
+
+// earliest returns the record that ends first, ignoring the broker groups in without. It is the zero Group if there is none.
+func (m *Manifest) earliest(without []string) (first Group) {
+	found := false
 	for i := range m.Groups {
-		if g := &m.Groups[i]; i == 0 || g.Moment < at {
-			at = g.Moment
+		if g := &m.Groups[i]; !slices.Contains(without, g.Name) && (!found || g.Moment < first.Moment) {
+			first, found = *g, true
 		}
 	}
-	return at
+	return first
 }
 
 func (m *Manifest) group(name string, born int64) *Group {

@@ -83,7 +83,7 @@ func WithoutAdvice(group string) string {
 // history lists the versions of the topology in order, up to the end of the meta group's log in the backup that covers to.
 // Versions that were replaced by that time may be left out. Select is pure.
 func Select(backups []*Manifest, history []TopologyChange, to int64, without ...string) (*Selection, error) {
-	at, err := coverOf(backups, to)
+	at, err := coverOf(backups, to, without)
 	if err != nil {
 		return nil, err
 	}
@@ -91,8 +91,8 @@ func Select(backups []*Manifest, history []TopologyChange, to int64, without ...
 	if !slices.ContainsFunc(cover.Groups, func(g Group) bool { return g.Born <= to }) {
 		return nil, fmt.Errorf("the cluster was created after %s", formatTime(to))
 	}
-	out := &Selection{Cover: cover, To: min(to, cover.Moment()), Topology: topologyAt(history, to, cover)}
-	lacks, names := &LackError{To: out.To}, candidates(backups[:at+1], history, out)
+	out := &Selection{Cover: cover, To: min(to, cover.earliest(without).Moment), Topology: topologyAt(history, to, cover)}
+	lacks, names := &LackError{To: out.To}, candidates(backups[:at+1], history, out, without)
 	for _, name := range names {
 		if out.Topology.Retired[name].Removed || slices.Contains(without, name) {
 			continue
@@ -122,17 +122,21 @@ func Select(backups []*Manifest, history []TopologyChange, to int64, without ...
 	return out, nil
 }
 
-// coverOf returns the index of the oldest backup that is complete up to the time to.
-func coverOf(backups []*Manifest, to int64) (int, error) {
+// coverOf returns the index of the oldest backup that is complete up to the time to, apart from the broker groups in without.
+func coverOf(backups []*Manifest, to int64, without []string) (int, error) {
 	last := len(backups) - 1
 	if to == Newest {
 		return last, nil
 	}
-	if moment := backups[last].Moment(); moment < to {
-		return 0, fmt.Errorf("the newest backup covers up to %s, not %s: make a new backup, or restore without --to",
-			formatTime(moment), formatTime(to))
+	if first := backups[last].earliest(without); first.Moment < to {
+		which := ""
+		if slices.ContainsFunc(backups[last].Groups, func(g Group) bool { return g.Moment >= to }) {
+			which = " broker group " + first.Name + " only"
+		}
+		return 0, fmt.Errorf("the newest backup covers%s up to %s, not %s: make a new backup, or restore without --to",
+			which, formatTime(first.Moment), formatTime(to))
 	}
-	return slices.IndexFunc(backups, func(m *Manifest) bool { return m.Moment() >= to }), nil
+	return slices.IndexFunc(backups, func(m *Manifest) bool { return m.earliest(without).Moment >= to }), nil
 }
 
 // topologyAt returns the last version that was written by the time to.
@@ -154,7 +158,7 @@ func topologyAt(history []TopologyChange, to int64, cover *Manifest) (p topology
 }
 
 // candidates returns the names of the broker groups that may have existed at the chosen time. The last of backups is s.Cover.
-func candidates(backups []*Manifest, history []TopologyChange, s *Selection) (names []string) {
+func candidates(backups []*Manifest, history []TopologyChange, s *Selection, without []string) (names []string) {
 	add := func(more ...string) {
 		for _, name := range more {
 			if !slices.Contains(names, name) {
@@ -164,8 +168,8 @@ func candidates(backups []*Manifest, history []TopologyChange, s *Selection) (na
 	}
 	// A group that was removed later is missing from the cover, but not from the last backup before that time.
 	for _, m := range slices.Backward(backups) {
-		beforeTime := m.Moment() < s.To
-		if beforeTime && s.To == s.Cover.Moment() { // the cover shows the groups of that very moment
+		beforeTime := m.earliest(without).Moment < s.To
+		if beforeTime && s.To == s.Cover.earliest(without).Moment { // the cover shows the groups of that very moment
 			break
 		}
 		for i := range m.Groups {

@@ -296,3 +296,24 @@ func TestDamageAfterTheChosenTime(t *testing.T) {
 		}
 	})
 }
+
+// A stale broker group that is left out does not hold back the others.
+func TestSelectWithoutAStaleGroup(t *testing.T) {
+	backups, history := story(t, "5 add c; 10 backup a c; 20 backup a c@10")
+	if _, err := Select(backups, history, 15*second); err == nil || !strings.Contains(err.Error(), "broker group c ") {
+		t.Errorf("got %v, want an error that names the stale group", err)
+	}
+	for to, want := range map[int64]int64{15 * second: 15 * second, Newest: 20 * second} {
+		if s, err := Select(backups, history, to, "c"); err != nil || s.To != want || len(s.Groups) != 1 {
+			t.Errorf("to %d: got %+v, %v; want one group up to %d", to, s, err, want)
+		}
+	}
+}
+
+func TestMetaGroupOfABackupWithoutTopology(t *testing.T) {
+	for _, steps := range []string{"10 backup c b", "12 add a; 20 backup a c b@10"} {
+		if backups, _ := story(t, steps); firstConfigured(backups[0]) != "b" {
+			t.Errorf("%s: got %s, want b", steps, firstConfigured(backups[0]))
+		}
+	}
+}

@@ -110,6 +110,14 @@ func (i *Identity) Check(group string, initial []uint64, empty bool) error {
 	return nil
 }
 
+// Has reports whether Opened was ever called for group.
+func (i *Identity) Has(group string) bool {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	_, ok := i.file.Groups[group]
+	return ok
+}
+
 // Opened records that this node has a replica of group. Call it before the replica receives any messages.
 func (i *Identity) Opened(group string, initial []uint64) error {
 	i.mu.Lock()

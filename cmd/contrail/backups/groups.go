@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/cluster/meta"
 	"github.com/contrailmq/contrail/broker/cluster/plan"
+	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -44,16 +46,58 @@ func (r *restorer) checkGroups() error {
 	for _, g := range r.plan.Groups {
 		inBackup = append(inBackup, g.Name)
 	}
-	if slices.ContainsFunc(inBackup, func(name string) bool { return !slices.Contains(running, name) }) {
-		return fmt.Errorf("the backup has broker groups %s, but the configuration has %s; configure every broker group in the backup (broker or replication.nodes[].brokers)",
-			strings.Join(inBackup, ", "), strings.Join(configured, ", "))
-	}
-	if r.plan.Meta != "" && configured[0] != r.plan.Meta && !r.standby {
-		return fmt.Errorf("broker group %s stores the cluster's topology, users and rules, so its name must sort first in the configuration; leave %s out of replication.nodes[].brokers",
-			r.plan.Meta, configured[0])
+	missing := slices.DeleteFunc(slices.Clone(inBackup), func(name string) bool { return slices.Contains(running, name) })
+	if err := r.checkConfigured(configured, missing); err != nil {
+		return err
 	}
 	r.describeGroups(running, inBackup)
 	return nil
+}
+
+// checkConfigured returns an error with every change that the configured broker groups need. missing are those of the backup that the
+// node would not run.
+func (r *restorer) checkConfigured(configured, missing []string) error {
+	var errs []error
+	precedesMeta := func(name string) bool { return name < r.plan.Meta }
+	early := slices.DeleteFunc(slices.Clone(configured), func(name string) bool { return !precedesMeta(name) })
+	if len(early) > 0 && r.conf.Replication.On() {
+		errs = append(errs, fmt.Errorf("broker group %s stores the cluster's topology, users and rules, so its name must sort first in the configuration; leave %s out of replication.nodes[].brokers",
+			r.plan.Meta, strings.Join(early, ", ")))
+	}
+	switch {
+	case len(missing) == 0:
+	case !r.conf.Replication.On() && len(r.plan.Groups) == 1:
+		errs = append(errs, fmt.Errorf("the backup has broker group %s, but the configuration has %s; set broker to %[1]s", missing[0], configured[0]))
+	case !r.conf.Replication.On():
+		errs = append(errs, fmt.Errorf("the backup also has %s, but a node without replication settings has only one broker group; configure a cluster of one node (docs/backup.md#restore-to-one-node)",
+			strings.Join(missing, ", ")))
+	default:
+		for _, name := range missing {
+			advice := "add it to replication.nodes[].brokers"
+			if precedesMeta(name) {
+				advice = "it cannot be configured, because its name sorts before that of the meta group " + r.plan.Meta
+			}
+			if precedesMeta(name) && !r.standby {
+				advice += "; " + backup.WithoutAdvice(name)
+			}
+			errs = append(errs, fmt.Errorf("the backup has broker group %s, but the configuration does not; %s", name, advice))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// describeTime says up to which time the broker groups are restored, and warns of each one that ends before the others.
+func (r *restorer) describeTime() {
+	stale, latest := r.plan.Stale()
+	when := formatTime(r.plan.To)
+	for _, g := range stale {
+		fmt.Fprintf(r.out, "warning: the backup has broker group %s only up to %s, so it lacks what that group stored later\n", g.Name, formatTime(g.To))
+	}
+	if len(stale) > 0 {
+		fmt.Fprintf(r.out, "to cut all broker groups at the same time instead, empty %s and restore with --to %s\n", r.conf.Dir, when)
+		when += fmt.Sprintf(" for broker group %s, and up to %s for the others", stale[0].Name, formatTime(latest))
+	}
+	fmt.Fprintf(r.out, "%s now holds cluster %s as of %s\n", r.conf.Dir, r.plan.Cluster, when)
 }
 
 // describeGroups prints each broker group that does not simply continue as the configuration lists it.

@@ -204,7 +204,7 @@ func (r *restorer) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(r.out, "%s now holds cluster %s as of %s\n", dir, r.plan.Cluster, formatTime(r.plan.To))
+	r.describeTime()
 	if n := len(r.members()); n > 1 && !r.standby {
 		fmt.Fprintf(r.out, "restore all of the nodes %v with the same flags, then start them\n", r.members())
 	}

@@ -65,7 +65,7 @@ func TestBrokerGroupsMustMatch(t *testing.T) {
 		change  func(*config.Config)
 		wantErr string
 	}{
-		{func(*config.Config) {}, "the backup has broker groups broker-a, broker-b, but the configuration has broker-a"},
+		{func(*config.Config) {}, "the backup also has broker-b, but"},
 		{func(c *config.Config) { c.Replication.Nodes, c.Replication.ID = nodes, 1 }, ""},
 		{func(c *config.Config) {
 			c.Replication.Nodes, c.Replication.ID, c.Replication.Founders = nodes, 2, []uint64{1}
@@ -139,5 +139,43 @@ func TestRestoredTopology(t *testing.T) {
 		Groups: []topology.Group{{Name: "added", InitialMembers: []uint64{1}, Addrs: map[uint64]string{}, Done: true}}}
 	if got := saved.Newest.Load().Encode(); !bytes.Equal(got, want.Encode()) {
 		t.Errorf("got %s, want %s", got, want.Encode())
+	}
+}
+
+// The advice for a wrong list of broker groups leads to one that is accepted.
+func TestConfiguredGroups(t *testing.T) {
+	for _, c := range []struct{ configured, inBackup, added, named, notNamed string }{
+		{"archive broker-a", "broker-a", "", "leave archive out", "add it"},
+		{"broker-a", "archive broker-a broker-b", "archive", "broker-b", "archive"},
+		{"archive broker-a", "archive broker-a broker-b", "archive", "broker-b", "--without-group"},
+		{"broker-a", "archive broker-a", "", "--without-group archive", "add it"},
+	} {
+		r := &restorer{out: io.Discard, conf: config.Default(), plan: &backup.RestorePlan{Meta: "broker-a"}}
+		brokers := map[string]string{}
+		for name := range strings.FieldsSeq(c.configured) {
+			brokers[name] = ""
+		}
+		r.conf.Replication.Nodes, r.conf.Replication.ID = []config.ReplicationNode{{ID: 1, Brokers: brokers}}, 1
+		for name := range strings.FieldsSeq(c.inBackup) {
+			r.plan.Groups = append(r.plan.Groups, backup.GroupPlan{Name: name})
+		}
+		for name := range strings.FieldsSeq(c.added) {
+			r.plan.Topology.Groups = append(r.plan.Topology.Groups, topology.Group{Name: name})
+		}
+		if err := r.checkGroups(); err == nil || !strings.Contains(err.Error(), c.named) || strings.Contains(err.Error(), c.notNamed) {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestStaleGroupIsNamed(t *testing.T) {
+	const latest = int64(100e6)
+	for to, stale := range map[int64]bool{latest - 1000: false, latest / 2: true} {
+		out := &bytes.Buffer{}
+		plan := &backup.RestorePlan{To: to, Groups: []backup.GroupPlan{{Name: "broker-a", To: latest}, {Name: "archive", To: to}}}
+		(&restorer{out: out, plan: plan}).describeTime()
+		if got := out.String(); strings.Contains(got, "archive") != stale || strings.Contains(got, formatTime(latest)) != stale {
+			t.Errorf("stale %t: %s", stale, got)
+		}
 	}
 }

@@ -54,6 +54,9 @@ func (n *node) startMembers(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
+	if err := n.checkMetaGroup(); err != nil {
+		return err
+	}
 	n.stops.Add(n.groups.Stop)
 	for _, name := range r.Groups() {
 		if n.groups.Topology().Retired[name].Removed {
@@ -82,6 +85,16 @@ func (n *node) startMembers(ctx context.Context) error {
 	}
 	n.stops.Add(n.member.HandOver)
 	return nil
+}
+
+// checkMetaGroup returns an error if the configuration would make another broker group the meta group.
+func (n *node) checkMetaGroup() error {
+	if n.site.Standby() { // a mirror may lack any log, and the two sites compare their meta groups
+		return nil
+	}
+	return n.groups.Topology().CheckMetaGroup(n.conf.Replication.Groups(), func(name string) bool {
+		return n.identity.Has(name) || !noLog(filepath.Join(n.conf.Dir, name, "log"))
+	})
 }
 
 func (n *node) newMember(name, addr string) (*groups.Replica, error) {
