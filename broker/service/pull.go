@@ -328,9 +328,11 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 
 func (s *Service) pulled(p *pull) {
 	if !p.req.Peek {
-		s.store.RecordPull(p.key(), core.LastPull{
-			Client: p.identity.ClientID, Offset: p.req.Offset, Millis: time.Now().UnixMilli(),
-		})
+		last := core.LastPull{Client: p.identity.ClientID, Offset: p.req.Offset, Millis: time.Now().UnixMilli()}
+		if p.req.OwnTags == "" { // otherwise the consumers disagree
+			last.Filter = p.Filter
+		}
+		s.store.RecordPull(p.key(), last)
 		s.noteBroadcast(p, p.req.Offset)
 	}
 }

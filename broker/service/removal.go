@@ -19,7 +19,8 @@ import (
 // group, because a message can otherwise move from one feature to another between two of them.
 func (s *Service) Features() []inspect.Feature {
 	return []inspect.Feature{s.Schedule, s.Transactions, s.DeadLetters, inspect.FeatureFunc(s.unconsumed),
-		inspect.FeatureFunc(s.absentBroadcasters), inspect.FeatureFunc(s.dedupWindows), inspect.FeatureFunc(s.lateSends)}
+		inspect.FeatureFunc(s.absentBroadcasters), inspect.FeatureFunc(s.ownRetentions), inspect.FeatureFunc(s.dedupWindows),
+		inspect.FeatureFunc(s.lateSends)}
 }
 
 // StoredTopics returns the value of inspect.Removal.Stored.
@@ -63,6 +64,29 @@ func (s *Service) lateSends(r *inspect.Removal) []inspect.Obstacle {
 	return nil
 }
 
+// ownRetentions returns the topics whose own retention promises to keep some of their messages, consumed or not. The cluster's retention
+// is no obstacle, because it would hold up every removal.
+func (s *Service) ownRetentions(r *inspect.Removal) (all []inspect.Obstacle) {
+	for _, topic := range slices.Sorted(maps.Keys(r.Stored)) {
+		e, _ := s.store.Catalog.Topic(topic)
+		keepFor := e.KeepFor()
+		left := time.UnixMilli(r.Stored[topic]).Add(keepFor).Sub(r.Now)
+		if keepFor == 0 || left <= 0 {
+			continue
+		}
+		kept := int64(0)
+		for _, q := range s.store.TopicQueues(e).Queues() {
+			first, end, _ := q.Bounds()
+			if unexpired, err := q.OffsetByTime(r.Now.Add(-keepFor).UnixMilli(), false); err == nil {
+				first = min(unexpired, end)
+			}
+			kept += end - first
+		}
+		all = append(all, discarded(kept, "topic-retention", "topic", topic, "keepFor", keepFor, "left", inspect.WholeSeconds(left))...)
+	}
+	return all
+}
+
 // unconsumed returns the messages that consumers have yet to get. Dead letters are a feature of their own.
 func (s *Service) unconsumed(r *inspect.Removal) (all []inspect.Obstacle) {
 	broadcasting := s.broadcastingGroups()
@@ -98,18 +122,21 @@ func (s *Service) unconsumedOf(e *catalog.Entry, readers []string) (all []inspec
 	}
 	queues := s.store.TopicQueues(*e).Queues()
 	for _, name := range readers {
-		if g, _ := s.store.Membership().Group(name); g.Broadcasts() && !isRetryTopic {
-			all = append(all, s.broadcasts.unreceived(&g, e.Name, queues)...)
+		g, _ := s.store.Membership().Group(name)
+		g.Name = name // it is empty if no consumer has sent a heartbeat
+		tags := s.sieveOf(&g, e.Name, queues)
+		if g.Broadcasts() && !isRetryTopic {
+			all = append(all, s.broadcasts.unreceived(&g, e.Name, queues, tags)...)
 		} else {
-			all = append(all, discarded(s.afterOffsets(name, queues), "unconsumed", "topic", e.Name, "consumerGroup", name)...)
+			all = append(all, discarded(s.afterOffsets(name, queues, tags), "unconsumed", "topic", e.Name, "consumerGroup", name)...)
 		}
 	}
 	return all
 }
 
-// afterOffsets counts the messages that a group has not settled. Unlike the group's backlog, that includes the queues in which it has no
-// offset, and a topic to which it does not subscribe at the moment.
-func (s *Service) afterOffsets(group string, queues []*queue.Queue) (n int64) {
+// afterOffsets counts the messages that a group wants and has not settled. Unlike the group's backlog, that includes the queues in which it
+// has no offset, and a topic to which it does not subscribe at the moment.
+func (s *Service) afterOffsets(group string, queues []*queue.Queue, tags *sieve) (n int64) {
 	for _, q := range queues {
 		k := offset.Key{Group: group, Topic: q.Topic, QueueID: q.ID}
 		from, end, _ := q.Bounds()
@@ -118,6 +145,11 @@ func (s *Service) afterOffsets(group string, queues []*queue.Queue) (n int64) {
 		}
 		if from < end {
 			n += end - from - s.store.Deliveries.SettledIn(delivery.Key(k), from, end)
+		}
+		for _, at := range tags.unwanted(q, from, end) {
+			if isSettled := s.store.Deliveries.SettledIn(delivery.Key(k), at, at+1) > 0; !isSettled {
+				n--
+			}
 		}
 	}
 	return n

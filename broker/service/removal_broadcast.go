@@ -165,7 +165,7 @@ func (s *Service) absentBroadcasters(r *inspect.Removal) (all []inspect.Obstacle
 
 // unreceived returns an obstacle for each consumer of g that is not known to have all messages of a topic. It covers those that are
 // online, and those that have pulled since the retirement.
-func (b *broadcastProgress) unreceived(g *inspect.Group, topic string, queues []*queue.Queue) (all []inspect.Obstacle) {
+func (b *broadcastProgress) unreceived(g *inspect.Group, topic string, queues []*queue.Queue, tags *sieve) (all []inspect.Obstacle) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var online []string
@@ -182,7 +182,7 @@ func (b *broadcastProgress) unreceived(g *inspect.Group, topic string, queues []
 	slices.Sort(clients)
 	for _, client := range slices.Compact(clients) {
 		fields := []any{"topic", topic, "consumerGroup", g.Name, "client", client}
-		if messages, known := consumers[client].behind(queues); known {
+		if messages, known := consumers[client].behind(queues, tags); known {
 			all = append(all, discarded(messages, "broadcast-behind", fields...)...)
 		} else {
 			all = append(all, inspect.NewObstacle(inspect.MayDiscard, "broadcast-unknown", fields...))
@@ -191,8 +191,8 @@ func (b *broadcastProgress) unreceived(g *inspect.Group, topic string, queues []
 	return all
 }
 
-// behind counts the messages after the consumer's positions. known is false if c is nil, or has none in a queue with messages.
-func (c *broadcaster) behind(queues []*queue.Queue) (messages int64, known bool) {
+// behind counts the wanted messages after the consumer's positions. known is false if c is nil, or has none in a queue with messages.
+func (c *broadcaster) behind(queues []*queue.Queue, tags *sieve) (messages int64, known bool) {
 	if c == nil {
 		return 0, false
 	}
@@ -202,7 +202,8 @@ func (c *broadcaster) behind(queues []*queue.Queue) (messages int64, known bool)
 		if !pulled && first < end {
 			return 0, false
 		}
-		messages += end - max(first, next)
+		from := max(first, next)
+		messages += end - from - int64(len(tags.unwanted(q, from, end)))
 	}
 	return messages, true
 }

@@ -242,3 +242,89 @@ func TestRemovalCountsLiteTopicsWithoutASubscriber(t *testing.T) {
 		wantObstacles(t, s, "unconsumed:3")
 	})
 }
+
+func TestRemovalWaitsForATopicsOwnRetention(t *testing.T) {
+	withOrders(t, func(t *testing.T, s *Service, c *core.Client) {
+		orders := catalog.NewTopic("orders", 4)
+		orders.Attributes = map[string]string{catalog.KeepFor: "60000"}
+		if err := s.Admin.PutTopic(t.Context(), orders); err != nil {
+			t.Fatal(err)
+		}
+		wantObstacles(t, s, "")
+		sendOrders(t, s, c, 2)
+		time.Sleep(30 * time.Second)
+		sendOrders(t, s, c, 1)
+		consumeUpTo(s, 0, 3)
+		wantObstacles(t, s, "topic-retention:3")
+		time.Sleep(31 * time.Second)
+		wantObstacles(t, s, "topic-retention:1")
+		time.Sleep(30 * time.Second)
+		wantObstacles(t, s, "")
+	})
+}
+
+func TestRemovalIgnoresTagsThatAGroupRejects(t *testing.T) {
+	type pulls = []PullRequest
+	for name, c := range map[string]struct {
+		pulls  pulls
+		stored string
+		want   string
+	}{
+		"no evidence":          {nil, "", "unconsumed:3"},
+		"only other tags":      {pulls{{Subscription: "C || D"}, {Subscription: "D||C"}}, "", ""},
+		"one of the tags":      {pulls{{Subscription: "A"}}, "A", "unconsumed:1"},
+		"all tags":             {pulls{{Subscription: "*"}}, "", "unconsumed:3"},
+		"the tags changed":     {pulls{{Subscription: "B"}, {Subscription: "C"}, {Subscription: "C"}}, "", "unconsumed:3"},
+		"the queues disagree":  {pulls{{Subscription: "C"}, {Subscription: "B", QueueID: 1}}, "", "unconsumed:3"},
+		"a consumer disagrees": {pulls{{Subscription: "C", OwnTags: "B"}}, "", "unconsumed:3"},
+		"its settings differ":  {pulls{{Subscription: "C"}}, "B", "unconsumed:3"},
+		"the client filters":   {pulls{{Subscription: "C", ByClient: true}}, "", "unconsumed:3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withOrders(t, func(t *testing.T, s *Service, client *core.Client) {
+				g := catalog.NewGroup("g")
+				if c.stored != "" {
+					g.SubscriptionDataSet = []catalog.GroupSubscription{{Topic: "orders", Expression: c.stored}}
+				}
+				if err := s.Admin.PutGroup(t.Context(), g); err != nil {
+					t.Fatal(err)
+				}
+				for _, p := range c.pulls {
+					p.Client, p.Group, p.Topic = client, "g", "orders"
+					pullOnce(s, &p)
+				}
+				for _, tag := range []string{"B", "A", "B"} {
+					ok(t, send(t, s, client, header("orders", tag, 0), "x"))
+				}
+				wantObstacles(t, s, c.want)
+			})
+		})
+	}
+}
+
+func TestRemovalIgnoresRejectedTagsOfPopsAndBroadcasts(t *testing.T) {
+	for _, broadcasts := range []bool{false, true} {
+		withOrders(t, func(t *testing.T, s *Service, c *core.Client) {
+			s.SetRetired(true)
+			consumeUpTo(s, 0, 0)
+			for _, tag := range []string{"A", "B"} {
+				ok(t, send(t, s, c, header("orders", tag, 0), "x"))
+			}
+			want := "unconsumed:2" // one is not acknowledged
+			if broadcasts {
+				s.SetMembership(broadcasters{})
+				c.SetIdentity(core.Identity{ClientID: "one"})
+				pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Subscription: "A"})
+				want = "broadcast-behind:1"
+			} else {
+				req := popRequest(c, 5)
+				req.Expression = "A"
+				popSome(t, s, req)
+			}
+			for _, tag := range []string{"B", "A", "B"} {
+				ok(t, send(t, s, c, header("orders", tag, 0), "x"))
+			}
+			wantObstacles(t, s, want)
+		})
+	}
+}

@@ -478,6 +478,12 @@ dead-letters-unknown:
 dead-letters-unknown.next:
   en: "See contrail dlq list {consumerGroup}."
   zh: "参见 contrail dlq list {consumerGroup}。"
+topic-retention:
+  en: "{topic} keeps its messages for {keepFor:duration}, and that time is not over for {messages:count|message|messages} in this broker group."
+  zh: "{topic} 的消息保留 {keepFor:duration}，该 Broker 组中还有 {messages:number} 条消息未到期。"
+topic-retention.next:
+  en: "Leave the broker group retired for another {left:duration}. A shorter --keep-for would also delete messages in the other broker groups."
+  zh: "请让该 Broker 组再保持停写 {left:duration}。缩短 --keep-for 也会删除其他 Broker 组中的消息。"
 dedup-window:
   en: "The deduplication of {topic} needs this broker group for another {left:duration}, to recognize repeats of its messages."
   zh: "{topic} 的去重在接下来的 {left:duration}内仍需要该 Broker 组来识别重复发送。"

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -41,6 +42,14 @@ func (f *Filter) matches(tagHash int32) bool {
 	}
 	_, ok := f.hashes[tagHash]
 	return ok
+}
+
+// RejectsHash reports whether the filter is known to reject every message with this tag hash.
+func (f *Filter) RejectsHash(tagHash int32) bool { return !f.matches(tagHash) }
+
+// SameTags reports whether both are tag filters, and select the same tags. Either may be nil.
+func (f *Filter) SameTags(other *Filter) bool {
+	return f != nil && other != nil && f.tags != nil && (f == other || maps.Equal(f.tags, other.tags))
 }
 
 // tagged reports whether the message's tag passes the filter, comparing the tag itself and not its hash.

@@ -19,6 +19,9 @@ type LastPull struct {
 	Next int64
 	// Blocked is the reason why the request returned nothing: a value of inspect.GroupQueue.Blocked, or empty.
 	Blocked string
+	// Filter is the filter of the request. After a second request, it is nil unless all of them have selected the same tags.
+	Filter *Filter
+	Term   uint64 // the raft term in which the request arrived; set by RecordPull
 }
 
 // LastPulls holds a LastPull for each consumer group and queue. It is safe for concurrent use, and
@@ -55,6 +58,7 @@ const ReadingFor = time.Minute
 
 // RecordPull records p as the latest request for k. It does not allocate if k has had one before.
 func (s *Store) RecordPull(k offset.Key, p LastPull) {
+	p.Term = s.Shard.Term()
 	previous := s.LastPulls.swap(k, p)
 	if startsReading := p.Millis-previous.Millis >= ReadingFor.Milliseconds(); startsReading {
 		s.Changes.Groups.Add(k.Group)
@@ -72,6 +76,8 @@ func (l *LastPulls) swap(k offset.Key, p LastPull) (previous LastPull) {
 	if last == nil {
 		last = new(LastPull)
 		s.all[k] = last
+	} else if !p.Filter.SameTags(last.Filter) {
+		p.Filter = nil
 	}
 	previous, *last = *last, p
 	return previous

@@ -175,7 +175,7 @@ func (p *popOp) recordPull(t *queuePlan, k offset.Key) {
 	if message.IsLite(k.QueueID) { // there may be millions of lite topics
 		return
 	}
-	p.s.store.RecordPull(k, core.LastPull{Client: p.identity.ClientID, Offset: p.startOffset(t), Millis: p.millis})
+	p.s.store.RecordPull(k, core.LastPull{Client: p.identity.ClientID, Offset: p.startOffset(t), Millis: p.millis, Filter: p.filter})
 }
 
 // blocked records, for diagnosis, why the pop took nothing from a queue.
