@@ -227,7 +227,9 @@ func TestLeadershipDoesNotGoInCircles(t *testing.T) {
 func TestStuckChangesNameTheirObstacle(t *testing.T) {
 	adding := func(s *State) { s.Topology.Groups = []topology.Group{{Name: "b", InitialMembers: []uint64{1, 2, 3}}} }
 	silent3 := func(s *State) { s.Groups[1].Members[2].Active = false }
+	olderLeads := func(s *State) { s.Groups, s.Groups[0].Leader, s.Nodes[1].Version = s.Groups[:1], 2, "0" }
 	for want, c := range map[string]changes{
+		"leader-awaits-lost":   {members([]uint64{1, 2, 3}, 4), down(3), down(4), drain(3, 5), olderLeads},
 		"replacement-unusable": {down(3), down(4), drain(3, 4)},
 		"new-member-unusable":  {down(4), requested(4, 0)},
 		"founder-down":         {adding, down(3), unled(1)},
@@ -237,6 +239,32 @@ func TestStuckChangesNameTheirObstacle(t *testing.T) {
 		if len(all) != 1 || all[0].State != inspect.Running || codes(all[0].Obstacles) != want || all[0].Obstacles[0].Effect != inspect.Blocks {
 			t.Errorf("%s: %+v", want, all)
 		}
+	}
+}
+
+// Following the advice must lead somewhere: a node cannot be replaced in a group without a majority.
+func TestAdviceForAGroupThatHasLostItsMajority(t *testing.T) {
+	onlyOn := func(node uint64) func(*State) {
+		return func(s *State) {
+			g := &s.Groups[1]
+			g.Members, g.Raft.Members.Voters = []inspect.BrokerMember{{ID: node}}, []uint64{node}
+		}
+	}
+	retire := inspect.ClusterChange{Kind: inspect.RetireGroup, Group: "b"}
+	if d := Next(healthy(onlyOn(3), down(3), unled(1)), Request{Change: retire}); codes(d.Obstacles) != "version-unknown" {
+		t.Errorf("while the node can be replaced in another group: %+v", d)
+	}
+	s := healthy(onlyOn(4), down(4), unled(1))
+	if d := Next(s, Request{Change: retire}); codes(d.Obstacles) != "majority-down" || d.Obstacles[0].Values["advice"] != "lost-group-advice" {
+		t.Errorf("afterward: %+v", d)
+	}
+	retire.Force = true
+	if d := Next(s, Request{Change: retire}); d.Step.Action != Commit {
+		t.Errorf("the advice is rejected: %+v", d)
+	}
+	d := Next(healthy(down(2), down(3), unled(0), drain(3, 4)), Replicas{"a"})
+	if d.Obstacles[0].Values["advice"] != "lost-cluster-advice" {
+		t.Errorf("the meta group cannot be removed: %+v", d)
 	}
 }
 

@@ -146,12 +146,32 @@ func (s *State) notUpgraded(force bool) (all []inspect.Obstacle) {
 		hasReplica := slices.ContainsFunc(s.Groups, func(g Group) bool { return g.HasReplicaOn(n.ID) && (g.Leader != 0 || !force) })
 		switch {
 		case n.Version == "" && hasReplica:
-			all = append(all, inspect.NewObstacle(inspect.Blocks, "version-unknown", "node", n.ID))
-		case n.Version != "" && n.Version != own:
+			all = append(all, s.silent(n.ID))
+		case s.runsOtherVersion(n.ID):
 			all = append(all, inspect.NewObstacle(inspect.Blocks, "version-differs", "node", n.ID, "version", n.Version, "own", own))
 		}
 	}
-	return all
+	return distinct(all)
+}
+
+// silent returns the obstacle that a node with replicas is while its version is unknown. The usual advice is to replace it. That is
+// impossible in a group that has lost its majority, so such a group is named instead once the node has no other replica.
+func (s *State) silent(node uint64) inspect.Obstacle {
+	usual := inspect.NewObstacle(inspect.Blocks, "version-unknown", "node", node)
+	found := usual
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		if !g.HasReplicaOn(node) {
+			continue
+		}
+		if g.Leader != 0 {
+			return usual
+		}
+		if o := s.unled(g).Obstacles[0]; o.Effect == inspect.Blocks && found.Code == usual.Code {
+			found = o
+		}
+	}
+	return found
 }
 
 // Writable is the goal that a broker group accepts writes, unless its removal is about to be committed. It is up to the group's leader,
@@ -167,8 +187,7 @@ func (goal Writable) next(s *State) (d Decision) {
 	_, retired := s.Topology.Retired[g.Name]
 	// Release e2119eae rejects AbandonRemoval. Undoing the retirement rules out a removal too, but moves ordering keys to other queues,
 	// so that is left to the operator.
-	version := s.node(meta.Leader).Version
-	mayReject := version != "" && version != s.node(s.Self).Version
+	mayReject := s.runsOtherVersion(meta.Leader)
 	switch {
 	case meta.Leader == 0:
 		d = s.unled(meta)

@@ -105,6 +105,10 @@ func (s *State) advance(g *Group, m move) Decision {
 	case m.to != 0 && (s.isDown(m.to) || s.fitness(m.to) == inspect.CannotStore):
 		return s.targetUnusable(g, m)
 	}
+	// A leader of release e2119eae makes one change at a time, and waits a day for its learner.
+	if i := slices.IndexFunc(st.Members.Learners, s.isDown); i >= 0 && s.runsOtherVersion(g.Leader) {
+		return hindered(inspect.Blocks, "leader-awaits-lost", "group", g.Name, "node", g.Leader, "lost", st.Members.Learners[i])
+	}
 	var c shard.MemberChange
 	if slices.Contains(st.Members.Voters, m.from) {
 		c.Remove = m.from

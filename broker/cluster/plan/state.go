@@ -114,6 +114,12 @@ func (g *Group) raft() *shard.Status {
 	return st
 }
 
+// runsOtherVersion reports whether a node is known to run another version than this one.
+func (s *State) runsOtherVersion(id uint64) bool {
+	version := s.node(id).Version
+	return version != "" && version != s.node(s.Self).Version
+}
+
 // unled explains why a broker group has no leader.
 func (s *State) unled(g *Group) Decision {
 	if added, ok := s.Topology.Group(g.Name); ok && !added.Done {
@@ -123,7 +129,11 @@ func (s *State) unled(g *Group) Decision {
 	}
 	voters := g.raft().Members.Voters
 	if running := len(slices.DeleteFunc(slices.Clone(voters), s.isDown)); len(voters) > 0 && 2*running <= len(voters) {
-		return hindered(inspect.Blocks, "majority-down", "group", g.Name, "running", running, "replicas", len(voters))
+		wayOut := "lost-group-advice"
+		if g.Name == s.Groups[0].Name || s.HasStandby { // it cannot be removed
+			wayOut = "lost-cluster-advice"
+		}
+		return hindered(inspect.Blocks, "majority-down", "group", g.Name, "running", running, "replicas", len(voters), "advice", wayOut)
 	}
 	return hindered(inspect.Waits, "electing", "group", g.Name)
 }

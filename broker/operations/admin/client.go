@@ -139,6 +139,9 @@ func RequestGroup(g *inspect.BrokerGroup, code int32, body []byte, fields ...rpc
 			return b, err
 		}
 	}
+	if g.Leader == 0 {
+		return nil, fmt.Errorf("broker group %s has no leader, and none of its replicas responds; see contrail cluster status: %w", g.Name, err)
+	}
 	return nil, err
 }
 
