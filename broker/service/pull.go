@@ -193,7 +193,7 @@ func (s *Service) try(p *pull) *PullResult {
 		return r
 	}
 	switch {
-	case p.verdict.Action == fork.Wait:
+	case p.verdict.Action == fork.Wait, s.beingRemoved() && !p.req.Peek:
 		p.gated = true
 		return s.noMessages(p, r)
 	case p.verdict.Action == fork.Move:

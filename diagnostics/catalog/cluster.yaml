@@ -508,6 +508,12 @@ not-backed-up:
 not-backed-up.next:
   en: "Run contrail backup first."
   zh: "请先运行 contrail backup。"
+trail-incomplete:
+  en: "The trail lacks the latest records of {group}, so what became of those messages would stay unknown: {error}"
+  zh: "轨迹中缺少 {group} 的最新记录，这些消息的去向将永远无法得知：{error}"
+trail-incomplete.next:
+  en: "Try again when contrail cluster status shows that the trail has caught up."
+  zh: "请等 contrail cluster status 显示轨迹已追平后重试。"
 topic-only-here:
   en: "The topic {topic} is in no other broker group."
   zh: "主题 {topic} 不在任何其他 Broker 组中。"

@@ -162,14 +162,14 @@ step.expired:
   en: "Have the producer send it again, and consider raising the topic's keepFor, which defaults to log.keepFor."
   zh: "请让生产者重新发送，并考虑调大主题的 keepFor（默认为 log.keepFor）。"
 step.removed:
-  en: "Have the producer send it again."
-  zh: "请让生产者重新发送。"
+  en: "Have the producer send it again. Other groups that have consumed it then get it twice."
+  zh: "请让生产者重新发送。已消费过它的其他消费组会重复收到。"
 step.removed-delivered:
-  en: "Check in the consumer's own records whether it was processed, and have the producer send it again if it was not."
-  zh: "请在消费者自己的记录中核对该消息是否已处理，如未处理请由生产者重新发送。"
+  en: "Check in the consumer's own records whether it was processed, and have the producer send it again if it was not. Other groups that have consumed it then get it twice."
+  zh: "请在消费者自己的记录中核对该消息是否已处理，如未处理请由生产者重新发送。已消费过它的其他消费组会重复收到。"
 step.removed-retry:
-  en: "Have the producer send it again."
-  zh: "请让生产者重新发送。"
+  en: "Have the producer send it again. Other groups that have consumed it then get it twice."
+  zh: "请让生产者重新发送。已消费过它的其他消费组会重复收到。"
 step.removed-scheduled:
   en: "Have the producer send it again."
   zh: "请让生产者重新发送。"
@@ -177,17 +177,17 @@ step.removed-half:
   en: "Check the local transaction, and send the message again if it was committed."
   zh: "请核对本地事务；如已提交，请重新发送该消息。"
 step.removed-dead:
-  en: "Fix the cause of the failure, then have the producer send it again."
-  zh: "请先排除失败原因，再让生产者重新发送。"
+  en: "Fix the cause of the failure, then have the producer send it again. Other groups that have consumed it then get it twice."
+  zh: "请先排除失败原因，再让生产者重新发送。已消费过它的其他消费组会重复收到。"
 step.after-removal:
-  en: "If the group needs it, have the producer send it again."
-  zh: "如该消费组需要此消息，请让生产者重新发送。"
+  en: "If the group needs it, have the producer send it again. Other groups that have consumed it then get it twice."
+  zh: "如该消费组需要此消息，请让生产者重新发送。已消费过它的其他消费组会重复收到。"
 step.removed-unrecorded:
-  en: "Check in the consumer's own records whether it was processed, and have the producer send it again if it was not."
-  zh: "请在消费者自己的记录中核对该消息是否已处理，如未处理请由生产者重新发送。"
+  en: "Check in the consumer's own records whether it was processed, and have the producer send it again if it was not. Other groups that have consumed it then get it twice."
+  zh: "请在消费者自己的记录中核对该消息是否已处理，如未处理请由生产者重新发送。已消费过它的其他消费组会重复收到。"
 step.removed-early:
-  en: "Check in the consumer's own records whether it was processed, and have the producer send it again if it was not."
-  zh: "请在消费者自己的记录中核对该消息是否已处理，如未处理请由生产者重新发送。"
+  en: "Check in the consumer's own records whether it was processed, and have the producer send it again if it was not. Other groups that have consumed it then get it twice."
+  zh: "请在消费者自己的记录中核对该消息是否已处理，如未处理请由生产者重新发送。已消费过它的其他消费组会重复收到。"
 step.deleted:
   en: "Have the producer send it again."
   zh: "请让生产者重新发送。"
@@ -677,6 +677,9 @@ phrase.removed-at:
 fact.removed-unrecorded:
   en: "an earlier version removed broker group {brokerGroup}, which discarded the message unless it was finished just before"
   zh: "Broker 组 {brokerGroup} 已被旧版本移除；除非消息恰好在移除前处理完毕，否则已随之丢弃"
+fact.removed-unwanted:
+  en: "the group subscribed to {expression} when broker group {brokerGroup} was removed, and the message has {tagged:phrase}"
+  zh: "Broker 组 {brokerGroup} 被移除时，消费组订阅的是 {expression}，而消息{tagged:phrase}"
 fact.removed-early:
   en: "broker group {brokerGroup} was removed, and the trail may lack its last records"
   zh: "Broker 组 {brokerGroup} 已被移除，消息轨迹可能缺少它最后的记录"

@@ -138,26 +138,26 @@ discarded.discarded:
   en: "Not consumed yet when {gap}."
   zh: "尚未被消费，而{gap}。"
 discarded.discarded.next:
-  en: "Export the keys and have the producer send them again."
-  zh: "请导出 Key，并由生产者重新发送。"
+  en: "Export the keys and have the producer send them again. Other groups that have consumed them then get them twice."
+  zh: "请导出 Key，并由生产者重新发送。已消费过它们的其他消费组会重复收到。"
 discarded.in-flight:
   en: "Delivered, and possibly processed, but not acknowledged when {gap}."
   zh: "已投递且可能已被处理，但尚未确认，而{gap}。"
 discarded.in-flight.next:
-  en: "Check these keys in the consumer's own records before you send them again."
-  zh: "重新发送之前，请先在消费者自己的记录中核对这些 Key。"
+  en: "Check these keys in the consumer's own records before you send them again. Other groups that have consumed them then get them twice."
+  zh: "重新发送之前，请先在消费者自己的记录中核对这些 Key。已消费过它们的其他消费组会重复收到。"
 discarded.retrying:
   en: "An attempt had failed, and the retry was not delivered yet when {gap}."
   zh: "消费失败且重试尚未投递，而{gap}。"
 discarded.retrying.next:
-  en: "Export the keys and have the producer send them again."
-  zh: "请导出 Key，并由生产者重新发送。"
+  en: "Export the keys and have the producer send them again. Other groups that have consumed them then get them twice."
+  zh: "请导出 Key，并由生产者重新发送。已消费过它们的其他消费组会重复收到。"
 discarded.dead-letter:
   en: "Dead letters that were not resent before {gap}."
   zh: "死信尚未重发，而{gap}。"
 discarded.dead-letter.next:
-  en: "Export the keys and have the producer send them again."
-  zh: "请导出 Key，并由生产者重新发送。"
+  en: "Export the keys and have the producer send them again. Other groups that have consumed them then get them twice."
+  zh: "请导出 Key，并由生产者重新发送。已消费过它们的其他消费组会重复收到。"
 skipped.after-removal:
   en: "The group had not started to read them when {gap}."
   zh: "消费组尚未开始消费这些消息，而{gap}。"
@@ -228,8 +228,8 @@ unknown.removed-unrecorded:
   en: "Discarded when {gap}, unless they were finished just before. The version that removed it did not record its end."
   zh: "{gap}；除非恰好在移除前处理完毕，否则这些消息已随之丢弃。执行移除的版本没有记录它的结束位置。"
 unknown.removed-unrecorded.next:
-  en: "Check these keys in the consumer's own records before you send them again."
-  zh: "重新发送之前，请先在消费者自己的记录中核对这些 Key。"
+  en: "Check these keys in the consumer's own records before you send them again. Other groups that have consumed them then get them twice."
+  zh: "重新发送之前，请先在消费者自己的记录中核对这些 Key。已消费过它们的其他消费组会重复收到。"
 unknown.incomplete:
   en: "Records may be missing, because {gap}."
   zh: "记录可能缺失，因为{gap}。"

@@ -165,7 +165,7 @@ func (c *classifier) chunk(ctx context.Context, k *chunk) error {
 
 // exceptions returns a range that includes all messages whose outcomes can depend on their own tags or store times.
 func (at *cursor) exceptions() trail.Range {
-	if filters(at.queue.Survey.Filter) {
+	if filters(at.queue.Survey.Filter) || at.queue.LastTags != "" {
 		return at.Range
 	}
 	all := trail.Range{From: at.To, To: at.From}

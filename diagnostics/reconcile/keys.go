@@ -196,7 +196,7 @@ func (r *Reconciliation) findKeys(keys []string, fates []Fate, find finder) (hit
 		case gap != nil: // the gap may hide another message with the key
 		case m.Topic == q.Topic:
 			f.Reason, f.ID, f.StoredMicros, f.Gap = OtherPeriod, m.ID, m.AppendedMicros, nil
-		case f.Reason == Never && removal != nil && !removal.Orderly():
+		case f.Reason == Never && removal != nil && removal.MayHaveWithheld(q.Topic):
 			f.Reason, f.ID, f.StoredMicros, f.Gap = Unreleased, m.ID, m.AppendedMicros, new(removal.Cause())
 		case f.Reason == Never && m.Parked():
 			f.Reason, f.ID, f.StoredMicros = Scheduled, m.ID, m.AppendedMicros

@@ -200,7 +200,7 @@ func (q *queue) stageAfterRemoval(offset int64, passed Stage) Stage {
 	switch {
 	case offset < q.Committed:
 		return passed
-	case q.removal.AtMicros == 0 || len(q.log) > 0:
+	case q.removal.AtMicros == 0 || len(q.log) > 0 || q.LastTags != "": // an outline does not read the tags
 		return StageUnknown
 	case q.removal.Orderly():
 		return StageJumped

@@ -187,6 +187,7 @@ func (r *Reconciliation) queue(broker, topic string, id int32) *queue {
 			Now: r.coverage.ToMicros, Committed: -1, Unrelated: !r.subscribed, Survey: &fate.Survey{}}}
 		if q.removal != nil { // the group's offsets went with the broker group, and so did all messages
 			q.Removal, q.Unrelated, q.Min = q.removal, false, math.MaxInt64
+			q.Reader = q.In(q.removal, r.query.Group.Name, topic)
 		}
 		if anywhere := r.queues[queueKey{"", topic, id}]; anywhere != nil {
 			q.unread = slices.Clip(anywhere.unread)

@@ -151,6 +151,8 @@ func (r *Reconciliation) judge(q *queue, offset int64, m *mark, purpose string, 
 	switch {
 	case f.State == fate.Consumed:
 		row, reason = Once, FirstAttempt
+	case f.State == fate.Filtered:
+		reason = string(f.State)
 	case f.Reason == fate.TooRecent:
 		gap = first(gap, &q.behind)
 	case !slices.Contains(AllRows, row):

@@ -186,7 +186,8 @@ func (r *Reconciliation) Header() *Statement {
 		s.Rows = append(s.Rows, RowTotal{Row: row})
 	}
 	for _, removal := range r.coverage.Removals {
-		if removal.Forced && removal.AtMicros >= s.FromMicros && (s.ForcedRemoval == nil || removal.AtMicros > s.ForcedRemoval.FromMicros) {
+		affects := removal.Forced && removal.AtMicros >= s.FromMicros && removal.MayHaveWithheld(s.Topic)
+		if affects && (s.ForcedRemoval == nil || removal.AtMicros > s.ForcedRemoval.FromMicros) {
 			s.ForcedRemoval = new(removal.Cause())
 		}
 	}

@@ -103,7 +103,8 @@ func (f *facts) scheduled() (claim, bool) {
 func (f *facts) unrelated() bool {
 	// The offsets in a removed broker group are gone with it.
 	hadOffsets := f.removal != nil && slices.ContainsFunc(f.g.Queues, func(q inspect.GroupQueue) bool { return q.Topic == f.m.Topic })
-	return f.sub == nil && f.queue == nil && !hadOffsets && f.copies.retry == nil && f.copies.dead == nil && len(f.handoffs) == 0
+	subscribed := f.sub != nil || f.reader.LastTags != ""
+	return !subscribed && f.queue == nil && !hadOffsets && f.copies.retry == nil && f.copies.dead == nil && len(f.handoffs) == 0
 }
 
 // describeCopies adds the evidence of how the deciding copy was created.

@@ -59,7 +59,7 @@ func gather(s *Send, g *inspect.Group, now int64) *facts {
 			f.queue = q
 		}
 	}
-	f.reader = ReaderOf(g, f.m.Topic)
+	f.reader = ReaderOf(g, f.m.Topic).In(f.removal, g.Name, f.m.Topic)
 	for i := range g.Subscriptions {
 		if g.Subscriptions[i].Topic == f.m.Topic {
 			f.sub = &g.Subscriptions[i]

@@ -98,6 +98,9 @@ func (f *facts) word(x *fate.Fate) claim {
 	case fate.Consumed:
 		return f.consumed(x)
 	case fate.Filtered:
+		if x.Reason == fate.NeverWanted {
+			return f.unwantedAtRemoval()
+		}
 		return f.filteredOut(f.deliveryOf(x.Excluded))
 	case fate.Skipped:
 		return f.skipped(x)

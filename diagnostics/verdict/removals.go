@@ -44,3 +44,10 @@ func (f *facts) discardedFate(x *fate.Fate) claim {
 	}
 	return f.discarded(discardedUnread)
 }
+
+// unwantedAtRemoval returns the claim for a copy that the group's last subscription excluded.
+func (f *facts) unwantedAtRemoval() claim {
+	at := f.removal.AtMicros
+	e := fact(fate.NeverWanted, at, "brokerGroup", f.m.Broker, "expression", f.reader.LastTags, "tag", f.m.Tag, "tagged", f.tagged())
+	return claim{state: FilteredOut, code: "filtered", because: e, since: at}
+}

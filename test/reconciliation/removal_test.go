@@ -28,7 +28,7 @@ const (
 // remove removes the broker group b a minute after the last row, and opens the trail.
 func (f *fixture) remove(t *testing.T, kind removalKind) (*clickhouse.Reader, reconcile.Query) {
 	f.shipped = append(f.shipped, trail.Shipped{AtMicros: f.now, Node: "n1", Broker: "b", Source: trail.SourceLog, ToMicros: f.now})
-	r := trail.Removal{Broker: "b", RetiredMicros: f.now}
+	r := trail.Removal{Broker: "b", RetiredMicros: f.now, Version: 7}
 	f.now += time.Minute.Microseconds()
 	if kind != byEarlierRelease {
 		r.AtMicros, r.Forced = f.now, kind != orderly
@@ -36,7 +36,7 @@ func (f *fixture) remove(t *testing.T, kind removalKind) (*clickhouse.Reader, re
 	f.removals = trail.Removals{r}
 	store, q := f.open(t)
 	if kind == forced || kind == orderly {
-		must(t, store.RecordRemoved(t.Context(), "n1", "b"))
+		must(t, store.RecordRemoved(t.Context(), "n1", "b", r.Version))
 	}
 	return store, q
 }
@@ -177,6 +177,67 @@ func TestStatementAfterForcedRemovalPromisesNothing(t *testing.T) {
 	_, statement, _ := run(t, store, q)
 	promise := reconcile.Section.Text(catalog.Locale{}, "statement.none-lost", nil)
 	if statement.Messages(reconcile.Pending) != 1 || statement.ForcedRemoval == nil || strings.Contains(statement.Text, promise) {
+		t.Errorf("got %+v", statement)
+	}
+}
+
+// The cluster may forget how a group read a topic when the broker group goes, so the removal records it.
+func TestMessagesThatWereNotAtStakeAreNotDiscarded(t *testing.T) {
+	for _, kind := range []removalKind{forced, orderly} {
+		f := newFixture()
+		f.broker = "b"
+		f.deliver(f.send("received"))
+		f.store(trail.Message{ID: "unwanted", Keys: []string{"unwanted"}, Topic: "orders", Tag: "B"})
+		f.store(trail.Message{ID: "wanted", Keys: []string{"wanted"}, Topic: "orders", Tag: "A"})
+		store, q := f.remove(t, kind)
+		f.removals[0].Remains = &trail.Remains{Broadcasting: []string{q.Group.Name}, Tags: map[string]map[string]string{"orders": {q.Group.Name: "A"}}}
+		q.Group.Subscriptions = nil
+		r, statement, _ := run(t, store, q)
+		if statement.Messages(reconcile.Filtered) != 1 || statement.ForcedRemoval != nil {
+			t.Errorf("kind %d: got %+v", kind, statement)
+		}
+		wanted := map[removalKind]string{forced: "discarded discarded", orderly: "skipped after-removal"}[kind]
+		for key, want := range map[string]string{"received": "unknown broadcast", "unwanted": "filtered filtered", "wanted": wanted} {
+			fates, err := r.Fates(t.Context(), []string{key})
+			must(t, err)
+			life, err := store.Lifecycle(t.Context(), key)
+			must(t, err)
+			v := verdict.Of(life.Messages[0], life, []inspect.Group{q.Group}, time.Now().UnixMilli())[0]
+			if got := describe(&fates[0].Outcome); !strings.HasPrefix(got, want) || !strings.HasPrefix(string(v.State), string(fates[0].Row)) {
+				t.Errorf("kind %d, %s: got %q and the verdict %s, want %q", kind, key, got, v.State, want)
+			}
+		}
+	}
+}
+
+func TestStatementMentionsOnlyARemovalThatMayHaveHeldItsMessages(t *testing.T) {
+	f := newFixture()
+	f.send("waiting")
+	store, q := f.remove(t, forced)
+	for _, c := range []struct {
+		remains trail.Remains
+		want    bool
+	}{
+		{trail.Remains{}, false},
+		{trail.Remains{Unreleased: true, Topics: []string{"other"}}, false},
+		{trail.Remains{Unreleased: true, Topics: []string{"orders"}}, true},
+		{trail.Remains{Unreleased: true}, true},
+	} {
+		f.removals[0].Remains = &c.remains
+		if _, statement, _ := run(t, store, q); (statement.ForcedRemoval != nil) != c.want {
+			t.Errorf("%+v: got %+v", c.remains, statement)
+		}
+	}
+}
+
+// The group thawed after the trail had recorded the end of its log, so that record says nothing about a later removal.
+func TestTheEndOfAnAbandonedRemovalProvesNothing(t *testing.T) {
+	f := newFixture()
+	f.broker = "b"
+	f.send("waiting")
+	store, q := f.remove(t, forced)
+	f.removals[0].Version += 2
+	if _, statement, _ := run(t, store, q); statement.Exact || statement.Messages(reconcile.Discarded) > 0 {
 		t.Errorf("got %+v", statement)
 	}
 }

@@ -2,6 +2,7 @@ package clickhouse
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -11,13 +12,21 @@ import (
 )
 
 // Nothing ships a broker group's records after its removal, so a missing end of its log would never show as lag. Its last leader
-// therefore records that it has shipped everything. Without that record, the end counts as a gap.
+// therefore records that it has shipped everything. Without that record, the end counts as a gap. The record is written while the
+// group is frozen, before the removal is committed. It names the topology's version, so that it proves nothing if the group has thawed.
 
-// RecordRemoved records that the store has the whole log of a removed broker group. node is its last leader.
-func (s *Store) RecordRemoved(ctx context.Context, node, broker string) error {
+// A removalMark is such a record.
+type removalMark struct {
+	broker  string
+	version uint64
+}
+
+// RecordRemoved records that the store has the whole log of a broker group, if that is removed from a version of the topology. node
+// is its last leader.
+func (s *Store) RecordRemoved(ctx context.Context, node, broker string, version uint64) error {
 	now := time.Now().UnixMicro()
-	return s.Record(ctx, "removed/"+node+"/"+broker,
-		[]trail.Shipped{{AtMicros: now, Node: node, Broker: broker, Source: sourceRemoved, FromMicros: now, ToMicros: now}})
+	return s.Record(ctx, fmt.Sprintf("removed/%s/%s/%d", node, broker, version),
+		[]trail.Shipped{{AtMicros: now, Node: node, Broker: broker, Source: sourceRemoved, To: int64(version), FromMicros: now, ToMicros: now}})
 }
 
 // Removals returns the broker groups that were removed.
@@ -33,7 +42,7 @@ func (sh *shipping) removalGap(r *trail.Removal, now int64) (g trail.Gap, open b
 	lag := trail.UsualLag.Microseconds() // also covers the time until every node has learned of the removal
 	g = trail.Gap{Code: trail.GapRemoved, Broker: r.Broker, ToMicros: max(r.AtMicros, r.RetiredMicros) + lag}
 	switch {
-	case slices.Contains(sh.removed, r.Broker):
+	case slices.Contains(sh.removed, removalMark{r.Broker, r.Version}):
 		return g, false
 	case !slices.ContainsFunc(sh.extents, func(e extent) bool { return e.broker == r.Broker }): // the trail was rebuilt without the group
 		return g, true

@@ -19,7 +19,7 @@ const (
 	// sourceRetention marks a change of the retention. Rows before its to_time may have expired, and its to_position is
 	// the new retention in seconds.
 	sourceRetention = "retention"
-	// sourceRemoved marks that the store has the whole log of a broker group that was removed.
+	// sourceRemoved marks that the store has the whole log of a broker group that was removed. Its to_position is trail.Removal.Version.
 	sourceRemoved = "removed"
 )
 
@@ -36,8 +36,8 @@ const (
 type shipping struct {
 	holes    []trail.Shipped // oldest first
 	extents  []extent
-	restores []int64       // the times up to which backups were restored
-	removed  []string      // the broker groups that have the mark sourceRemoved
+	restores []int64 // the times up to which backups were restored
+	removed  []removalMark
 	keepFor  time.Duration // the tables' retention, which another node may have shortened
 	progress *view
 	gaps     []trail.Gap // due to an earlier retention, too many holes, or a lagging or read-only ClickHouse replica
@@ -99,13 +99,17 @@ func (s *Reader) shipping(ctx context.Context, from, to int64, topic string) (sh
 	}
 	sh.holes = holesIn(rows, from, to, topic)
 	sh.holes = sh.holes[:min(len(sh.holes), maxHoles)]
+	for i := range rows {
+		if r := &rows[i]; r.Source == sourceRemoved {
+			sh.removed = append(sh.removed, removalMark{r.Broker, uint64(r.To)})
+		}
+	}
 	var expired int64
 	for _, e := range extentsIn(rows) {
 		switch e.source {
 		case sourceRestore:
 			sh.restores = append(sh.restores, e.from)
-		case sourceRemoved:
-			sh.removed = append(sh.removed, e.broker)
+		case sourceRemoved: // an extent lacks the version
 		case sourceRetention:
 			expired = max(expired, e.to)
 		default:

@@ -19,7 +19,6 @@ import (
 
 const (
 	shipRetryInterval      = time.Minute
-	finishTimeout          = 6 * time.Second
 	firstEntryPollInterval = 100 * time.Millisecond
 )
 
@@ -112,49 +111,6 @@ func (t *Set) Ship(g BrokerGroup) {
 		})
 	}
 	t.workers.Go(shippers.Wait)
-}
-
-// Drop writes the buffered rows of a broker group that was removed, and stops shipping it.
-func (t *Set) Drop(ctx context.Context, broker string) {
-	stop, ok := t.stopGroup.LoadAndDelete(broker)
-	if !ok {
-		return
-	}
-	var finished sync.WaitGroup
-	for _, r := range t.replicas {
-		finished.Go(func() {
-			if err := t.finish(ctx, r, broker); err != nil {
-				t.o.Log.Warn("the trail may lack the last records of a removed broker group", "broker", broker, "trail_node", r.node, "err", err)
-			}
-		})
-	}
-	finished.Wait()
-	stop.(func())()
-	t.distrustMemory()
-	for _, r := range t.replicas {
-		r.mu.Lock()
-		delete(r.shippers, broker)
-		delete(r.stopped, broker)
-		r.mu.Unlock()
-	}
-}
-
-// finish writes the last rows of a removed broker group to a replica. If this node has shipped the log, it records that the
-// replica has all of it.
-func (t *Set) finish(ctx context.Context, r *replica, broker string) error {
-	r.mu.Lock()
-	s := r.shippers[broker]
-	r.mu.Unlock()
-	if s == nil { // this node holds no replica of the group
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, finishTimeout)
-	defer cancel()
-	led := s.Status().ShipsLog
-	if err := s.Flush(ctx); err != nil || !led || !s.Status().ShipsLog {
-		return err
-	}
-	return r.store.RecordRemoved(ctx, t.o.Node, broker)
 }
 
 func (t *Set) ship(ctx context.Context, r *replica, g *BrokerGroup, o ship.Options) error {

@@ -12,7 +12,33 @@ type Removal struct {
 	// AtMicros is 0 if release e2119eae removed the group. It is then also unknown whether the removal was forced, and whether
 	// the trail has the end of the group's log.
 	AtMicros int64
-	Forced   bool
+	Forced   bool     // and not known to have discarded nothing
+	Version  uint64   // of the topology from which it was removed
+	Remains  *Remains // nil if the group could not be asked
+}
+
+// Remains is topology.Remains: what the broker group knew at its removal.
+type Remains struct {
+	Broadcasting []string
+	Tags         map[string]map[string]string
+	Unreleased   bool
+	Topics       []string
+}
+
+// Reader returns how a consumer group read a topic at the removal. tags is empty if it did not filter by tags, or that is unknown.
+func (r *Removal) Reader(group, topic string) (broadcasts bool, tags string) {
+	if r.Remains == nil {
+		return false, ""
+	}
+	return slices.Contains(r.Remains.Broadcasting, group), r.Remains.Tags[topic][group]
+}
+
+// MayHaveWithheld reports whether the removal may have discarded scheduled messages or open transactions for a topic.
+func (r *Removal) MayHaveWithheld(topic string) bool {
+	if r.Remains == nil {
+		return !r.Orderly()
+	}
+	return r.Remains.Unreleased && (len(r.Remains.Topics) == 0 || slices.Contains(r.Remains.Topics, topic))
 }
 
 // Orderly reports whether the removal is known to have waited until the consumer groups had finished with the messages.

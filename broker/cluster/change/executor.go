@@ -84,6 +84,9 @@ type Options struct {
 	// Features are asked before a broker group is retired or removed, in addition to those in the group's own service.
 	Features []inspect.Feature
 	Describe func(*inspect.Obstacle) // fills in the English texts
+	// FinishTrail, if not nil, returns once the trail has what a broker group has recorded so far. If the group is frozen, it notes in the
+	// trail that nothing follows as long as the topology has that version.
+	FinishTrail func(ctx context.Context, group string, version uint64, frozen bool) error
 	// Audit appends to the audit log, and returns once that is committed.
 	Audit func(context.Context, *audit.Batch) error
 	Times plan.Times

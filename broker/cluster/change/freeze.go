@@ -14,7 +14,7 @@ import (
 
 // examine asks every feature what the removal of a broker group would cost it. This node must lead that group. Unless c is a dry run,
 // the group is frozen first, and stays so until it is removed or the goal plan.Writable thaws it.
-func (e *Executor) examine(ctx context.Context, c inspect.ClusterChange) ([]inspect.Obstacle, *service.Error) {
+func (e *Executor) examine(ctx context.Context, c inspect.ClusterChange) (*plan.Examination, *service.Error) {
 	r := e.replica(c.Group)
 	if r == nil || c.Removal == nil || !r.Service().Leads() {
 		return nil, service.Reject(service.CodeServiceNotAvailable, "node %d does not lead broker group %.100s", e.Layout.Self, c.Group)
@@ -32,13 +32,32 @@ func (e *Executor) examine(ctx context.Context, c inspect.ClusterChange) ([]insp
 	removal := *c.Removal
 	removal.Now, removal.Stored = e.host.Now(), r.Service().StoredTopics()
 	found := ask(slices.Concat(r.Service().Features(), e.Features), &removal)
+	if mayCommit := c.Force || len(found) == 0; mayCommit {
+		found = append(found, e.awaitTrail(ctx, c)...)
+	}
 	if willNotCommit := !c.DryRun && !c.Force && len(found) > 0; willNotCommit {
 		e.setFrozenAt(c.Group, removal.Now.Add(-e.Times.Freeze))
 	}
 	if c.Force { // before the list is cut, so that only discards are counted
 		found = plan.WithoutWaits(found)
 	}
-	return plan.Bounded(found), nil
+	return &plan.Examination{Obstacles: plan.Bounded(found), Remains: r.Service().Remains(&removal).Bounded()}, nil
+}
+
+// trailTimeout is how long the check of a removal waits for the trail.
+const trailTimeout = 5 * time.Second
+
+// awaitTrail has the group's last records written to the trail. Nothing ships them after the removal if this node crashes.
+func (e *Executor) awaitTrail(ctx context.Context, c inspect.ClusterChange) []inspect.Obstacle {
+	if e.FinishTrail == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, trailTimeout)
+	defer cancel()
+	if err := e.FinishTrail(ctx, c.Group, c.IfVersion, !c.DryRun); err != nil {
+		return []inspect.Obstacle{inspect.NewObstacle(inspect.MayDiscard, "trail-incomplete", "group", c.Group, "error", err)}
+	}
+	return nil
 }
 
 // checkRemovable keeps a request from freezing a broker group that is in use, or one that could not thaw, such as the meta group.

@@ -16,7 +16,7 @@ import (
 
 const (
 	electionTime       = 4 * time.Second // how long a group with a majority can be without a leader
-	examineTimeout     = 2 * StepTimeout
+	examineTimeout     = 2*StepTimeout + trailTimeout
 	maxListedObstacles = 10 // in the text of a rejection
 )
 
@@ -119,7 +119,7 @@ func (e *Executor) refresh(ctx context.Context) {
 
 // check takes the steps of a request up to its commit. The error says why the request is invalid.
 func (e *Executor) check(ctx context.Context, c inspect.ClusterChange) (plan.Decision, error) {
-	c.IfVersion, c.Discards, c.Removal = 0, nil, nil // these are the planner's to set
+	c.IfVersion, c.Discards, c.Removal, c.Remains = 0, nil, nil, nil // these are the planner's to set
 	goal := plan.Request{Change: c}
 	if c.Kind == inspect.RetireGroup || c.Kind == inspect.RemoveGroup {
 		e.refresh(ctx)
@@ -155,7 +155,7 @@ func (e *Executor) haveExamined(ctx context.Context, step plan.Step) *plan.Exami
 	body, rejected := e.host.Send(ctx, step.To, examineTimeout, step.Change)
 	if rejected != nil {
 		x.Failure = rejected.Text
-	} else if err := json.Unmarshal(body, &x.Obstacles); err != nil {
+	} else if err := json.Unmarshal(body, x); err != nil {
 		x.Failure = err.Error()
 	}
 	return x

@@ -5,6 +5,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
@@ -18,9 +19,11 @@ import (
 
 // An Examination is the answer of a broker group's leader to the step Examine.
 type Examination struct {
-	Asked     inspect.ClusterChange // Step.Change
-	Obstacles []inspect.Obstacle
-	Failure   string // why there is no answer, or ""
+	Obstacles []inspect.Obstacle `json:"obstacles"`
+	Remains   *topology.Remains  `json:"remains"`
+
+	Asked   inspect.ClusterChange `json:"-"` // Step.Change
+	Failure string                `json:"-"` // why there is no answer, or ""
 }
 
 func (r Request) retire(s *State) Decision {
@@ -54,7 +57,7 @@ func (r Request) retire(s *State) Decision {
 		return take(next)
 	}
 	if r.Examined != nil {
-		commit.IfVersion = r.Examined.Asked.IfVersion
+		commit.IfVersion, commit.Remains = r.Examined.Asked.IfVersion, r.Examined.Remains
 	}
 	commit.Discards = Bounded(WithoutWaits(found))
 	return take(Step{Action: Commit, Change: commit})

@@ -4,12 +4,14 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/replica/topology"
 )
 
 func backlogs(n int, name func(int) string) (all []inspect.Obstacle) {
@@ -102,6 +104,22 @@ func TestARequestLapses(t *testing.T) {
 		s.Groups[0].Request = shard.MemberRequest{Add: 4, Remove: 3, Since: s.Now.Add(-c.age).UnixMilli(), Joined: c.joined}
 		if step := Next(s, Replicas{"a"}).Step; step.Action != c.want || (step.Failure != "") != (c.want == ClearRequest) {
 			t.Errorf("%s: %+v", name, step)
+		}
+	}
+}
+
+func TestARemovalRecordsWhatTheTrailNeeds(t *testing.T) {
+	s := healthy(retiredB)
+	remains := topology.Remains{Broadcasting: []string{"g"}, Unreleased: true, Topics: slices.Repeat([]string{"orders"}, 5000)}.Bounded()
+	if remains.Topics != nil || !remains.Unreleased || len(remains.Broadcasting) != 1 {
+		t.Errorf("got %+v", remains)
+	}
+	for discards := range 2 {
+		d := Next(s, Request{Change: inspect.ClusterChange{Kind: inspect.RemoveGroup, Group: "b", Force: true},
+			Topics: map[string][]inspect.Topic{"a": nil, "b": nil}, Examined: &Examination{Obstacles: backlogs(discards, ordinary), Remains: remains}})
+		p, err := Apply(s, d.Step.Change)
+		if r := p.Retired["b"]; err != nil || r.Remains != remains || r.FromVersion != s.Topology.Version || r.Harmless != (discards == 0) {
+			t.Errorf("%d discards: %+v, %v", discards, r, err)
 		}
 	}
 }

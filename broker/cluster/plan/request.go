@@ -101,6 +101,9 @@ func applyRemoval(s *State, c inspect.ClusterChange) (topology.Topology, error) 
 	if d := old.LastDiscard; d != nil && !d.Audited {
 		return old, errNotAudited
 	}
+	removed := p.Retired[c.Group]
+	removed.Harmless, removed.Remains = c.Force && len(c.Discards) == 0, c.Remains
+	p.Retired[c.Group] = removed
 	p.LastDiscard = &topology.Discard{Group: c.Group, Packed: pack(c.Discards)}
 	return p, nil
 }

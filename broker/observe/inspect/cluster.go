@@ -1,6 +1,10 @@
 package inspect
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/contrailmq/contrail/broker/replica/topology"
+)
 
 // Cluster is one node's view of the cluster topology and of changes to it.
 type Cluster struct {
@@ -84,6 +88,8 @@ type ClusterChange struct {
 	IfVersion uint64     `json:"ifVersion,omitempty"`
 	Discards  []Obstacle `json:"discards,omitempty"`
 	Removal   *Removal   `json:"removal,omitempty"` // for examine
+	// Remains is from the last check of a relayed removal too.
+	Remains *topology.Remains `json:"remains,omitempty"`
 }
 
 // BetweenNodes reports whether only nodes send this kind of change.

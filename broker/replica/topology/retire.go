@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 )
@@ -13,7 +14,44 @@ type Retirement struct {
 	// RemovedAt is the time of the removal, in Unix milliseconds. Release e2119eae records neither it nor Forced, so Forced
 	// means nothing if RemovedAt is 0.
 	RemovedAt int64 `json:"removedAt,omitempty"`
-	Forced    bool  `json:"forced,omitempty"` // whether the removal was allowed to discard messages
+	Forced    bool  `json:"forced,omitempty"`   // whether the removal was allowed to discard messages
+	Harmless  bool  `json:"harmless,omitempty"` // whether it was forced, but found nothing to discard
+	// FromVersion is the version of the topology that the removal has replaced. It identifies the group's last freeze.
+	FromVersion uint64 `json:"fromVersion,omitempty"`
+	// Remains is nil if the group could not be asked.
+	Remains *Remains `json:"remains,omitempty"`
+}
+
+// Remains holds what only a removed broker group knew, and what is needed to judge its messages afterward.
+type Remains struct {
+	Broadcasting []string `json:"broadcasting,omitempty"` // the consumer groups that broadcast
+	// Tags holds the last subscription of each consumer group that filters a topic by tags, by topic and then by group.
+	Tags map[string]map[string]string `json:"tags,omitempty"`
+	// Unreleased is set if the group had scheduled messages or open transactions. Topics then lists the topics that they can be for,
+	// unless there are too many.
+	Unreleased bool     `json:"unreleased,omitempty"`
+	Topics     []string `json:"topics,omitempty"`
+}
+
+// maxRemainsBytes limits Remains as JSON, because the topology keeps it forever.
+const maxRemainsBytes = 16 << 10
+
+// Bounded leaves out whole fields until the rest is small enough. Their absence makes a verdict more cautious.
+func (r Remains) Bounded() *Remains {
+	tooLarge := func() bool {
+		encoded, _ := json.Marshal(r) // strings always encode
+		return len(encoded) > maxRemainsBytes
+	}
+	if tooLarge() {
+		r.Topics = nil
+	}
+	if tooLarge() {
+		r.Tags = nil
+	}
+	if tooLarge() {
+		r.Broadcasting = nil
+	}
+	return &r
 }
 
 // Discard lists what the removal of a broker group has given up.
@@ -67,7 +105,7 @@ func (p Topology) RemoveGroup(group string, now int64, forced bool) (Topology, e
 	if r.Removed {
 		return p, nil
 	}
-	n := p.withRetirement(group, Retirement{Since: r.Since, Removed: true, RemovedAt: now, Forced: forced})
+	n := p.withRetirement(group, Retirement{Since: r.Since, Removed: true, RemovedAt: now, Forced: forced, FromVersion: p.Version})
 	n.Groups = slices.DeleteFunc(n.Groups, func(g Group) bool { return g.Name == group })
 	delete(n.Leaders, group)
 	return n, nil

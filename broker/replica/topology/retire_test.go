@@ -48,7 +48,8 @@ func TestRetireAndRemove(t *testing.T) {
 		t.Error("removed a group that is not retired")
 	}
 	removed, err := retired.RemoveGroup("c", 9, true)
-	if err != nil || len(removed.Groups)+len(removed.Leaders) != 0 || removed.Retired["c"] != (Retirement{1, true, 9, true}) {
+	want := Retirement{Since: 1, Removed: true, RemovedAt: 9, Forced: true, FromVersion: retired.Version}
+	if err != nil || len(removed.Groups)+len(removed.Leaders) != 0 || removed.Retired["c"] != want {
 		t.Fatalf("%+v, %v", removed, err)
 	}
 	if _, ok := retired.Group("c"); !ok || retired.Retired["c"].Removed {

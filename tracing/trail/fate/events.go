@@ -147,6 +147,18 @@ type Event struct {
 type Reader struct {
 	Pops, Broadcasts bool
 	Filters          []string // the expressions of its subscriptions to the topic
+	// LastTags is its subscription when the copy's broker group was removed, if that is known and filters by tags.
+	LastTags string
+}
+
+// In returns the reader for the messages of a broker group that may have been removed. The cluster may have forgotten the group's
+// settings with it.
+func (r Reader) In(removal *trail.Removal, group, topic string) Reader {
+	if removal != nil {
+		broadcasts, tags := removal.Reader(group, topic)
+		r.Broadcasts, r.LastTags = r.Broadcasts || broadcasts, tags
+	}
+	return r
 }
 
 // Popped reports whether the messages of a delivery are acknowledged individually rather than by an offset.

@@ -35,6 +35,9 @@ const (
 	AfterRemoval = "after-removal"
 )
 
+// NeverWanted is the reason for Filtered if the broker group was removed before the group's filter got to the copy.
+const NeverWanted = "removed-unwanted"
+
 // InFlight is the reason for Discarded if a handler may have finished the message.
 const InFlight = "in-flight"
 
@@ -107,7 +110,7 @@ func (n Needs) journal(until int64, lag time.Duration) Needs {
 // A Fate is what became of a copy, provided that the evidence in Needs is complete.
 type Fate struct {
 	State  State
-	Reason string // set for Skipped and Unknown, and sometimes for Discarded
+	Reason string // set for Skipped and Unknown, and sometimes for Filtered and Discarded
 	Needs  Needs
 	History
 }
@@ -334,6 +337,8 @@ func (f *Fate) removed(c *Copy, q *Queue) {
 		f.set(Unknown, RemovedUnrecorded, log)
 	case f.Returned.Kind != 0:
 		f.set(Unknown, NoRetry, log)
+	case !received && !Matches(q.LastTags, c.Tag):
+		f.set(Filtered, NeverWanted, all)
 	case q.Removal.Orderly() && received: // the removal found the group's offset past it
 		f.set(Unknown, Unsettled, all)
 	case q.Removal.Orderly():

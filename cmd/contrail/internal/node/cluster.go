@@ -22,11 +22,7 @@ func (n *node) newClusterMember() *member.Member {
 	return &member.Member{Groups: &n.groups, Reports: &n.reports, Cluster: n.conf.Cluster, OpenReplica: n.openAddedGroup,
 		Describe: func() []inspect.BrokerGroup { return n.view.InspectNode().Groups },
 		Routes:   func(topic, group string) bool { return n.names == nil || n.names.Routes(topic, group) },
-		Closed: func(ctx context.Context, group string) {
-			if n.trail != nil {
-				n.trail.Drop(ctx, group)
-			}
-		},
+		Closed:   n.wiring.Drop,
 		CopyShared: func(addr string) {
 			if n.users != nil {
 				n.users.FetchRules(addr)
@@ -40,6 +36,7 @@ func (n *node) changeOptions() change.Options {
 	r := &n.conf.Replication
 	return change.Options{Founders: r.InitialMembers(), Preferred: r.Preferred, Reserved: n.conf.ReservedAddresses(),
 		CheckName: n.conf.External.CheckPortOf, HasStandby: n.site != nil, Describe: health.Describe, Audit: n.audit.Append,
+		FinishTrail: n.wiring.Finish,
 		Features: []inspect.Feature{n.site, migrate.Feature(n.objects.Current), replay.Feature(n.objects.Current),
 			inspect.FeatureFunc(n.reports.BackupObstacles)}}
 }
