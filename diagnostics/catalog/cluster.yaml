@@ -635,11 +635,11 @@ lost-group-advice:
   en: "If their data is lost for good, only restoring a backup keeps the group's messages; contrail backup salvage can make one from a surviving replica. To give them up instead, run contrail cluster retire-group {group} --force, and then remove-group {group} --force."
   zh: "如果它们的数据已无法恢复，只有从备份恢复才能保留该组的消息；contrail backup salvage 可以用幸存的副本生成备份。若要放弃这些消息，请先运行 contrail cluster retire-group {group} --force，再运行 remove-group {group} --force。"
 leader-awaits-lost:
-  en: "The change of the replicas of {group} is stuck, because its leader, node {node}, runs another version and waits for node {lost}, which is down."
-  zh: "{group} 的副本变更已停滞，因为其主节点 {node} 运行的是其他版本，仍在等待已宕机的节点 {lost}。"
+  en: "The change of the replicas of {group} is held up, because its leader, node {node}, still waits for node {lost}, which is down."
+  zh: "{group} 的副本变更受阻，因为其主节点 {node} 仍在等待已宕机的节点 {lost}。"
 leader-awaits-lost.next:
-  en: "Move the leadership to an upgraded node: contrail cluster move-leader NODE --group {group}"
-  zh: "请把该组的主节点转移到已升级的节点：contrail cluster move-leader NODE --group {group}"
+  en: "An earlier release waits for a day. If this lasts, move the leadership to an upgraded node: contrail cluster move-leader NODE --group {group}"
+  zh: "旧版本会等待一天。若此状态持续，请把该组的主节点转移到已升级的节点：contrail cluster move-leader NODE --group {group}"
 majority-at-risk:
   en: "The change of the replicas of {group} is stuck, because it would leave no majority while node {node} is down."
   zh: "{group} 的副本变更已停滞，因为节点 {node} 宕机期间，该变更会使其失去多数派。"

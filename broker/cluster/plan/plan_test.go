@@ -227,7 +227,7 @@ func TestLeadershipDoesNotGoInCircles(t *testing.T) {
 func TestStuckChangesNameTheirObstacle(t *testing.T) {
 	adding := func(s *State) { s.Topology.Groups = []topology.Group{{Name: "b", InitialMembers: []uint64{1, 2, 3}}} }
 	silent3 := func(s *State) { s.Groups[1].Members[2].Active = false }
-	olderLeads := func(s *State) { s.Groups, s.Groups[0].Leader, s.Nodes[1].Version = s.Groups[:1], 2, "0" }
+	olderLeads := func(s *State) { s.Groups, s.Groups[0].Leader = s.Groups[:1], 2 }
 	for want, c := range map[string]changes{
 		"leader-awaits-lost":   {members([]uint64{1, 2, 3}, 4), down(3), down(4), drain(3, 5), olderLeads},
 		"replacement-unusable": {down(3), down(4), drain(3, 4)},

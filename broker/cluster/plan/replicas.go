@@ -30,7 +30,7 @@ func (goal Replicas) next(s *State) Decision {
 			return take(Step{Action: ClearRequest, Group: g.Name, Request: g.Request, Failure: why})
 		}
 		for _, id := range members.Learners {
-			needed := slices.ContainsFunc(moves, func(m move) bool { return m.to == id }) || s.Bug.Is(inject.KeepLostLearner)
+			needed := s.needs(g, id) || s.Bug.Is(inject.KeepLostLearner)
 			if !needed || id == g.Request.Remove {
 				return changeMembers(g, shard.MemberChange{Remove: id})
 			}
@@ -93,6 +93,11 @@ func (s *State) moves(g *Group) []move {
 	return append(urgent, others...)
 }
 
+// needs reports whether a move takes a replica of a group to a node.
+func (s *State) needs(g *Group, node uint64) bool {
+	return slices.ContainsFunc(s.moves(g), func(m move) bool { return m.to == node })
+}
+
 // advance returns the next step of one move. The new replica catches up as a learner first, because a voter without the log would
 // leave the group unable to tolerate the loss of another.
 func (s *State) advance(g *Group, m move) Decision {
@@ -105,8 +110,9 @@ func (s *State) advance(g *Group, m move) Decision {
 	case m.to != 0 && (s.isDown(m.to) || s.fitness(m.to) == inspect.CannotStore):
 		return s.targetUnusable(g, m)
 	}
-	// A leader of release e2119eae makes one change at a time, and waits a day for its learner.
-	if i := slices.IndexFunc(st.Members.Learners, s.isDown); i >= 0 && s.runsOtherVersion(g.Leader) {
+	// A leader of release e2119eae waits a day for a learner that has been given up. Any other removes it first, and at once.
+	abandoned := func(id uint64) bool { return s.isDown(id) && !s.needs(g, id) }
+	if i := slices.IndexFunc(st.Members.Learners, abandoned); i >= 0 && g.Leader != s.Self {
 		return hindered(inspect.Blocks, "leader-awaits-lost", "group", g.Name, "node", g.Leader, "lost", st.Members.Learners[i])
 	}
 	var c shard.MemberChange
