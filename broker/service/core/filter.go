@@ -2,6 +2,7 @@ package core
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -46,6 +47,9 @@ func (f *Filter) matches(tagHash int32) bool {
 
 // RejectsHash reports whether the filter is known to reject every message with this tag hash.
 func (f *Filter) RejectsHash(tagHash int32) bool { return !f.matches(tagHash) }
+
+// Tags returns the expression of a tag filter, with its tags in order.
+func (f *Filter) Tags() string { return strings.Join(slices.Sorted(maps.Keys(f.tags)), " || ") }
 
 // SameTags reports whether both are tag filters, and select the same tags. Either may be nil.
 func (f *Filter) SameTags(other *Filter) bool {
