@@ -2,6 +2,7 @@ package meta
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service"
@@ -24,23 +25,40 @@ type Group struct {
 const electionTime = 4 * time.Second
 
 // Retry calls change, which must be idempotent, until the result is not CodeServiceNotAvailable. It waits for an
-// election, but fails as soon as the group has been without a leader for longer than that.
+// election, but fails as soon as the group has been without a leader for longer than that. If it gives up after an attempt that
+// may still take effect, the error says so.
 func (m Group) Retry(ctx context.Context, change func() *service.Error) *service.Error {
+	mayCommit := false
+	giveUp := func(rejected *service.Error) *service.Error {
+		if mayCommit {
+			return unknownOutcome(rejected)
+		}
+		return rejected
+	}
 	for {
 		rejected := change()
 		if rejected == nil || rejected.Code != service.CodeServiceNotAvailable {
 			return rejected
 		}
+		mayCommit = mayCommit || strings.HasPrefix(rejected.Text, service.OutcomeUnknown)
 		if d := m.Leaderless(); d > electionTime {
-			return service.Reject(service.CodeServiceNotAvailable, "broker group %s, which stores this change, has had no "+
-				"leader for %v, because this node cannot reach a majority of its replicas", m.Name, d.Round(time.Second))
+			return giveUp(service.Reject(service.CodeServiceNotAvailable, "broker group %s, which stores this change, has had no "+
+				"leader for %v, because this node cannot reach a majority of its replicas", m.Name, d.Round(time.Second)))
 		}
 		select {
 		case <-ctx.Done():
-			return rejected
+			return giveUp(rejected)
 		case <-time.After(RetryInterval):
 		}
 	}
+}
+
+// unknownOutcome marks the error of a change that may have been made. It returns nil if failed is.
+func unknownOutcome(failed *service.Error) *service.Error {
+	if failed == nil || strings.HasPrefix(failed.Text, service.OutcomeUnknown) {
+		return failed
+	}
+	return service.Reject(failed.Code, "%s %s", service.OutcomeUnknown, failed.Text)
 }
 
 // heldBack is HeldBack, except that nothing holds the commands back once the log has one.

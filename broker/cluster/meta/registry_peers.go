@@ -92,7 +92,16 @@ func (r *Registry) Confirm(addr string) bool {
 
 const registryCall peer.Call[[]byte, []byte] = wire.Registry
 
-func (r *Registry) request(addr string, q registryRequest) *service.Error {
+func (r *Registry) request(addr string, q registryRequest) (rejected *service.Error) {
+	forwarded, committed := peer.Forwarded, false
+	if q.Change != nil {
+		forwarded = peer.ForwardedChange
+	}
+	defer func() {
+		if committed { // only the result has not reached this node
+			rejected = unknownOutcome(rejected)
+		}
+	}()
 	c := admin.BrokerAt(addr, ChangeTimeout)
 	defer c.Close()
 	q.Have, q.Updates = r.Current().Version, true
@@ -102,7 +111,8 @@ func (r *Registry) request(addr string, q registryRequest) *service.Error {
 			return service.Reject(service.CodeInvalidParameter, "%v", err)
 		}
 		response, err := registryCall.Do(&c, body)
-		switch failed := peer.Forwarded(err); {
+		committed = committed || q.Change != nil && err == nil
+		switch failed := forwarded(err); {
 		case failed != nil && failed.Code == service.CodeNotSupported:
 			return service.Reject(service.CodeNotSupported,
 				"the leader of the first broker group (%s) runs an older version that cannot store this change; upgrade it", addr)
@@ -187,9 +197,18 @@ func (r *Registry) Handle(body []byte) ([]byte, *service.Error) {
 			return nil, rejected
 		}
 	}
+	response, failed := r.respond(&q)
+	if q.Change != nil {
+		failed = unknownOutcome(failed)
+	}
+	return response, failed
+}
+
+// respond returns what the sender of q lacks of this node's state.
+func (r *Registry) respond(q *registryRequest) ([]byte, *service.Error) {
 	s := r.Current()
 	if q.Updates {
-		return r.piece(s, &q)
+		return r.piece(s, q)
 	}
 	if s.Version <= q.Have {
 		return nil, nil
