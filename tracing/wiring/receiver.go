@@ -20,7 +20,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/receiver"
 )
 
-
 const (
 	// The receiver gets this share of the broker's memory, within these bounds.
 	otlpPercent   = 12
