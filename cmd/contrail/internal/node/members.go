@@ -20,6 +20,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/starts"
 	"github.com/contrailmq/contrail/tracing/wiring"
 )
 
@@ -92,9 +93,15 @@ func (n *node) checkMetaGroup() error {
 	if n.site.Standby() { // a mirror may lack any log, and the two sites compare their meta groups
 		return nil
 	}
-	return n.groups.Topology().CheckMetaGroup(n.conf.Replication.Groups(), func(name string) bool {
-		return n.identity.Has(name) || !noLog(filepath.Join(n.conf.Dir, name, "log"))
-	})
+	configured := n.conf.Replication.Groups()
+	hasLog := func(name string) bool { return n.identity.Has(name) || !noLog(filepath.Join(n.conf.Dir, name, "log")) }
+	err := n.groups.Topology().CheckMetaGroup(configured, hasLog)
+	if err != nil && hasLog(configured[0]) && starts.MayHaveRunWith(n.conf.Dir, configured[0]) { // earlier releases allowed that
+		n.log.Warn("the users and rules are read from an added broker group, because it sorts first in the configuration; "+
+			"if they are missing, take it out of the configuration", "broker", configured[0])
+		return nil
+	}
+	return err
 }
 
 func (n *node) newMember(name, addr string) (*groups.Replica, error) {

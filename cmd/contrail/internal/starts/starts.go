@@ -30,6 +30,8 @@ type lastStart struct {
 	Version  string            `json:"version"`
 	Settings map[string]string `json:"settings"`       // non-default settings, without secrets
 	Boot     string            `json:"boot,omitempty"` // the kernel's boot ID
+	// MetaGroup is the broker group that sorted first. Releases up to e2119eae do not record it.
+	MetaGroup string `json:"metaGroup,omitempty"`
 }
 
 // JournalState returns trail.JournalIntact if the machine has not restarted since the node's last start and no journal
@@ -47,7 +49,7 @@ func JournalState(set *groups.Set, hadLog bool) string {
 // the current ones.
 func Record(set *groups.Set, c config.Config, version string) {
 	name := filepath.Join(set.Dir, startedFile)
-	now := lastStart{Version: version, Settings: map[string]string{}, Boot: engine.BootID()}
+	now := lastStart{Version: version, Settings: map[string]string{}, Boot: engine.BootID(), MetaGroup: set.Meta().Name}
 	for _, s := range config.Differences(c, config.Default()) {
 		now.Settings[s.Name] = s.Value
 	}
@@ -58,6 +60,12 @@ func Record(set *groups.Set, c config.Config, version string) {
 	if err := statefile.Write(vfs.OS{}, name, now); err != nil {
 		set.Log.Warn("cannot save the current settings; the next start may not report changes correctly", "file", name, "err", err)
 	}
+}
+
+// MayHaveRunWith reports whether the node has started before, and may then have had the given meta group.
+func MayHaveRunWith(dir, metaGroup string) bool {
+	before, err := readStarted(filepath.Join(dir, startedFile))
+	return err == nil && (before.MetaGroup == metaGroup || before.MetaGroup == "")
 }
 
 func readStarted(name string) (s lastStart, err error) {

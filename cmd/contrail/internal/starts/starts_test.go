@@ -1,7 +1,11 @@
 package starts
 
 import (
+	"path/filepath"
 	"testing"
+
+	"github.com/contrailmq/contrail/broker/storage/statefile"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 func TestDescribeChanges(t *testing.T) {
@@ -16,5 +20,21 @@ func TestDescribeChanges(t *testing.T) {
 	}
 	if got := now.describeChanges(&now); got != "" {
 		t.Errorf("got %q for identical settings, want no changes", got)
+	}
+}
+
+// A configuration that an earlier release has run with must still start, even if an added broker group sorts first in it.
+func TestMayHaveRunWith(t *testing.T) {
+	dir := t.TempDir()
+	if MayHaveRunWith(dir, "archive") {
+		t.Error("true for a node that has never started")
+	}
+	for recorded, want := range map[string]bool{"": true, "archive": true, "broker-a": false} {
+		if err := statefile.Write(vfs.OS{}, filepath.Join(dir, startedFile), lastStart{MetaGroup: recorded}); err != nil {
+			t.Fatal(err)
+		}
+		if got := MayHaveRunWith(dir, "archive"); got != want {
+			t.Errorf("after a start with %q: got %v", recorded, got)
+		}
 	}
 }
