@@ -174,7 +174,7 @@ func ofFailure(why func(*Node) string) reader {
 		func(t *target) reading { return yesIf(why(t.node) != "") })
 }
 
-// shortage returns why a node is unfit, unless the alert about its failed log says so.
+// shortage returns why a node is unfit, unless the alert about its failed log covers that.
 func (n *Node) shortage() string {
 	if n.Unfit == inspect.UnfitLogFailed {
 		return ""

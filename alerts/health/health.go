@@ -119,7 +119,7 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 		case m.State == "unknown":
 			inSync++ // the leader has not reported yet, so a failure must not be assumed either
 			a.add(inspect.Unknown, "replica-unknown", m.ID, g.Name)
-		case node.Status.Fitness() == inspect.CannotStore: // it does not catch up by itself, and its node's problem says why
+		case node.Status.Fitness() == inspect.CannotStore: // it does not catch up by itself, and its node's problem names the cause
 		case node.Reachable:
 			a.apply("member-out-of-sync", a.ofGroup(inspect.BrokerGroup{Leader: g.Leader, Members: []inspect.BrokerMember{m}}), m.ID, g.Name)
 		}

@@ -390,7 +390,7 @@ func (s *DeadLetters) ObstaclesTo(r *inspect.Removal) []inspect.Obstacle {
 	return s.notResent(r, maxCountedLetters)
 }
 
-// notResent reads any number of resent dead letters. It skips those with which an earlier call began, so that a check which has taken
+// notResent reads any number of resent dead letters. It skips those with which an earlier call started, so that a check which has taken
 // too long succeeds when it is repeated.
 func (s *DeadLetters) notResent(r *inspect.Removal, limit int64) (all []inspect.Obstacle) {
 	for _, topic := range slices.Sorted(maps.Keys(r.Stored)) {

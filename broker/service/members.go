@@ -76,7 +76,7 @@ func (s *Members) awaitCaughtUp(id uint64) shard.Status {
 }
 
 // Change stores a request to add a replica, to remove one, or to replace one with another. An ID of 0 means none. Whichever node leads
-// the group then carries it out; see package plan. A request takes the place of an earlier one that cannot go on.
+// the group then carries it out; see package plan. A request takes the place of an earlier one that is stuck.
 func (s *Members) Change(add, remove uint64) *core.Error {
 	if err := s.store.LeaderOnly(); err != nil {
 		return err

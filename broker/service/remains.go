@@ -12,7 +12,7 @@ import (
 // acknowledged, and the trail may never get its record.
 func (s *Service) beingRemoved() bool { return s.Members.Retired.Load() && s.store.Shard.Frozen() }
 
-// Remains returns what the verdicts on this broker group's messages will need after its removal.
+// Remains returns the facts that verdicts on this broker group's messages will need after its removal.
 func (s *Service) Remains(r *inspect.Removal) topology.Remains {
 	out := topology.Remains{Broadcasting: s.broadcastingGroups(), Tags: map[string]map[string]string{},
 		Unreleased: s.store.Timers.Counts().Pending() > 0 || s.store.Txn.Counts().Open > 0}

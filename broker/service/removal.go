@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
-// Features returns the features that keep their state in this broker group. Their answers are exact only on the leader of a frozen
+// Features returns the features that keep their state in this broker group. Their results are exact only on the leader of a frozen
 // group, because a message can otherwise move from one feature to another between two of them.
 func (s *Service) Features() []inspect.Feature {
 	return []inspect.Feature{s.Schedule, s.Transactions, s.DeadLetters, inspect.FeatureFunc(s.unconsumed),
@@ -87,7 +87,7 @@ func (s *Service) ownRetentions(r *inspect.Removal) (all []inspect.Obstacle) {
 	return all
 }
 
-// unconsumed returns the messages that consumers have yet to get. Dead letters are a feature of their own.
+// unconsumed returns the messages that consumers have yet to get. Dead letters are a separate feature.
 func (s *Service) unconsumed(r *inspect.Removal) (all []inspect.Obstacle) {
 	broadcasting := s.broadcastingGroups()
 	for _, topic := range slices.Sorted(maps.Keys(r.Stored)) {

@@ -150,7 +150,7 @@ func (c *cluster) finish() {
 	c.ledger.checkRemovals()
 }
 
-// unsettled returns what is left to do, judged by the replicas themselves.
+// unsettled returns the unfinished changes, judged by the replicas themselves.
 func (c *cluster) unsettled() error {
 	p := c.ledger.topology
 	for _, name := range c.ledger.groups() {

@@ -19,7 +19,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// clusterLedger records what was acknowledged and consumed, and follows the topology and the replicas in the groups' logs.
+// clusterLedger records the acknowledged and consumed messages, and follows the topology and the replicas in the groups' logs.
 type clusterLedger struct {
 	c        *cluster
 	w        *world
@@ -45,7 +45,7 @@ type clusterMessage struct {
 	consumed  bool
 }
 
-// groupTruth is what the replicas of one broker group have shown.
+// groupTruth is the reference log of one broker group.
 type groupTruth struct {
 	entries map[uint64]truthEntry
 	leaders map[uint64]int // by term
@@ -101,7 +101,7 @@ func (l *clusterLedger) noneReplaced(nodes []uint64) bool {
 	return !slices.ContainsFunc(nodes, func(id uint64) bool { return l.topology.Replacement(id) != 0 })
 }
 
-// observe compares what a replica has newly applied with the other replicas, and checks its group's membership.
+// observe compares a replica's newly applied entries with the other replicas, and checks its group's membership.
 func (l *clusterLedger) observe(r *groupReplica) {
 	t := l.logs[r.name]
 	if t == nil {

@@ -97,7 +97,7 @@ func (c *cluster) spare() uint64 {
 	return uint64(c.used)
 }
 
-// replace moves a server's replicas to a spare, and lets a second thing happen meanwhile.
+// replace moves a server's replicas to a spare, and injects a second event during the move.
 func (c *cluster) replace(p *process, old, other uint64) {
 	w := c.w
 	lost := w.chance(60) && c.lose(old)
@@ -183,7 +183,7 @@ func (c *cluster) requestMembers(p *process, old uint64) {
 	}
 }
 
-// followAdvice does what the status of some server says about stuck changes, and replaces the servers that are lost.
+// followAdvice follows some server's advice on stuck changes, and replaces the servers that are lost.
 func (c *cluster) followAdvice(p *process) {
 	s := c.someServer()
 	if s == nil {

@@ -132,11 +132,11 @@ const (
 	AdviceFollowed   // stuck replacements resolved by the obstacle's next step
 	DiedBetweenSteps // servers that died just before or after a step of their executor
 	GroupsAdded
-	FoundersLost // added groups given up because an initial member was lost
+	FoundersLost // added groups abandoned because an initial member was lost
 	Retirements
 	RemovalsClean // removals without force
 	RemovalsForced
-	RemovalsUnknown // forced removals that could not tell what they discarded
+	RemovalsUnknown // forced removals whose discarded data was unknown
 	RemovalsRefused
 	RemovalsOutdated // commits of a removal that the topology had ruled out
 	Thaws

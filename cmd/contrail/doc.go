@@ -3,6 +3,6 @@
 // a running cluster, send and read messages, or inspect a node's files offline.
 //
 // This package only lists the commands. Each direct subdirectory defines those of one subject, with
-// their help and examples. Below internal, cli has what they share, node assembles a server, and
+// their help and examples. Below internal, cli has their shared code, node assembles a server, and
 // config reads its settings.
 package main

@@ -66,7 +66,7 @@ func (j *Journey) findUnreadTopics(topics []inspect.Topic) {
 	}
 }
 
-// findRemoved notes the messages that may have been discarded with their broker group, if no verdict says what became of them.
+// findRemoved notes the messages that may have been discarded with their broker group, if no verdict covers them.
 func (j *Journey) findRemoved(removals trail.Removals) {
 	for i := range removals {
 		var ids []string

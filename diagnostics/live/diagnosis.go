@@ -110,7 +110,7 @@ func recoverDiagnosis(log *slog.Logger) {
 	}
 }
 
-// HistoryFile returns the path of the file that keeps what the analyzer has learned.
+// HistoryFile returns the path of the file with the analyzer's history.
 func (d *Diagnosis) HistoryFile() string {
 	return filepath.Join(d.Groups.Dir, "alerts", "history.json.gz")
 }

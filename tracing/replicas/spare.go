@@ -8,7 +8,7 @@ import (
 )
 
 // A spare node holds no replica of any broker group, so it stores and delivers no messages. Once the records from its time with a
-// replica are in the trail, it says so in its reports. No answer depends on it after that, and it can stop without leaving a gap.
+// replica are in the trail, it announces that in its reports. No query depends on it after that, and it can stop without leaving a gap.
 
 // heardWithin is how long the other nodes take to fetch a new report.
 const heardWithin = inspect.ReportInterval * 3 / 2

@@ -17,7 +17,7 @@ type Removal struct {
 	Remains  *Remains // nil if the group could not be asked
 }
 
-// Remains is topology.Remains: what the broker group knew at its removal.
+// Remains is a copy of topology.Remains, the broker group's facts at its removal.
 type Remains struct {
 	Broadcasting []string
 	Tags         map[string]map[string]string

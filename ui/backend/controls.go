@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Controls gives the console the cluster's pauses, rate limits and quotas.
+// Controls implements server.Controls, for the cluster's pauses, rate limits and quotas.
 type Controls struct {
 	Sharing *controls.Sharing
 	admin.Client

@@ -79,7 +79,7 @@ const (
 const (
 	RemoveUnfrozen    Bug = iota + 88 // a broker group is removed without a last check while its writes are stopped
 	RemoveAfterThaw                   // a delayed removal is committed although the group accepts writes again
-	KeepLostLearner                   // a replacement that was given up stays a learner
+	KeepLostLearner                   // an abandoned replacement stays a learner
 	RemoveBeforeAdded                 // a replica is removed while its replacement is still catching up
 )
 

@@ -5,6 +5,6 @@
 // another thread. Waiting, deadlines and Close are still handled by package net
 // (docs/adr/0016-small-costs-of-each-message.md).
 //
-// The package also keeps connections from taking the process's last file descriptors, and tells when those or the
+// The package also keeps connections from taking the process's last file descriptors, and reports when those or the
 // ephemeral ports have run out. It has no goroutines, only a timer for each connection in the reserve.
 package socket

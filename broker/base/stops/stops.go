@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// A List holds the functions that stop what has been started so far. The zero value is ready to use, by one goroutine at a time.
+// A List holds the functions that stop the components started so far. The zero value is ready to use, by one goroutine at a time.
 type List []func(context.Context) error
 
 // Add appends a function that should return by the end of its context.

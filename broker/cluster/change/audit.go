@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/audit"
 )
 
-// RemovalAction is the action of the audit records that list what the removal of a broker group has discarded.
+// RemovalAction is the action of the audit records that list the data discarded by the removal of a broker group.
 const RemovalAction = "cluster.remove-group"
 
 // audit copies the topology's list of discards to the audit log. This node must lead the meta group.

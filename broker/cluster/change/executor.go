@@ -38,7 +38,7 @@ type Host interface {
 	Sleep(context.Context, time.Duration)
 	Disk() vfs.FS // holds the saved topology
 
-	// Nodes returns what the node knows about each node, including itself.
+	// Nodes returns the last known status of each node, including itself.
 	Nodes() []inspect.NodeHealth
 	// Send passes a change to Executor.Handle on a node. Without a response, the error has CodeServiceNotAvailable. Its text
 	// then starts with service.OutcomeUnknown if a relayed change may have arrived.
@@ -84,7 +84,7 @@ type Options struct {
 	// Features are asked before a broker group is retired or removed, in addition to those in the group's own service.
 	Features []inspect.Feature
 	Describe func(*inspect.Obstacle) // fills in the English texts
-	// FinishTrail, if not nil, returns once the trail has what a broker group has recorded so far. If the group is frozen, it notes in the
+	// FinishTrail, if not nil, returns once the trail has all of a broker group's records so far. If the group is frozen, it notes in the
 	// trail that nothing follows as long as the topology has that version.
 	FinishTrail func(ctx context.Context, group string, version uint64, frozen bool) error
 	// Audit appends to the audit log, and returns once that is committed.
@@ -129,7 +129,7 @@ func New(host Host, store *meta.TopologyStore, o Options) *Executor {
 	return e
 }
 
-// Observe returns what the planner needs to know.
+// Observe returns the planner's input.
 func (e *Executor) Observe() *plan.State {
 	s := &plan.State{Self: e.Layout.Self, Now: e.host.Now(), Topology: e.store.Current(), Layout: e.cluster, Nodes: e.host.Nodes(),
 		Named: e.named, Failed: map[string]string{}, HasStandby: e.HasStandby, Times: e.Times, Bug: e.Bug}

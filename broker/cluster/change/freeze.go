@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// examine asks every feature what the removal of a broker group would cost it. This node must lead that group. Unless c is a dry run,
+// examine collects every feature's obstacles to the removal of a broker group. This node must lead that group. Unless c is a dry run,
 // the group is frozen first, and stays so until it is removed or the goal plan.Writable thaws it.
 func (e *Executor) examine(ctx context.Context, c inspect.ClusterChange) (*plan.Examination, *service.Error) {
 	r := e.replica(c.Group)

@@ -39,7 +39,7 @@ func (e *Executor) OpenSaved(ctx context.Context) {
 	}
 }
 
-// pursue takes the steps toward a goal that are possible now, and returns the state after them.
+// pursue takes the steps toward a goal that need no waiting, and returns the state after them.
 func (e *Executor) pursue(ctx context.Context, s *plan.State, goal plan.Goal) *plan.State {
 	for range stepsPerGoal {
 		d := plan.Next(s, goal)

@@ -47,7 +47,7 @@ func encoded[T any](v T, rejected *service.Error) ([]byte, *service.Error) {
 }
 
 // Request checks an operator's change, and returns once it is committed. It waits for elections, and starts over if the topology has
-// changed since the checks. Once a commit has got no answer, it may still take effect, so every later failure says that.
+// changed since the checks. A commit without a response may still take effect, so every later failure reports an unknown outcome.
 func (e *Executor) Request(ctx context.Context, c inspect.ClusterChange) (result inspect.ChangeResult, rejected *service.Error) {
 	start, mayCommit := e.host.Now(), false
 	defer func() {
@@ -117,7 +117,7 @@ func (e *Executor) refresh(ctx context.Context) {
 	}
 }
 
-// check takes the steps of a request up to its commit. The error says why the request is invalid.
+// check takes the steps of a request up to its commit. It returns an error if the request is invalid.
 func (e *Executor) check(ctx context.Context, c inspect.ClusterChange) (plan.Decision, error) {
 	c.IfVersion, c.Discards, c.Removal, c.Remains = 0, nil, nil, nil // these are the planner's to set
 	goal := plan.Request{Change: c}

@@ -17,14 +17,14 @@ import (
 const (
 	// minInodes is enough for the files of a few new segments.
 	minInodes = 16
-	// minBlocks tells a lack of inodes from a full disk, on a file system that makes inodes from its free blocks.
+	// minBlocks distinguishes a lack of inodes from a full disk, on a file system that makes inodes from its free blocks.
 	minBlocks = 256
 	// overdueSamples is how many samples in a row must find that no probe has ended. They are counted instead of the time, so that a
 	// process that was suspended as a whole is not stuck.
 	overdueSamples = 10
 )
 
-// A diskWatch probes the disk in a goroutine of its own, because any call to a disk can hang.
+// A diskWatch probes the disk in a separate goroutine, because any call to a disk can hang.
 type diskWatch struct {
 	latest atomic.Pointer[Sample] // the result of a probe
 	missed atomic.Int64           // samples since then
@@ -78,7 +78,7 @@ func (k knownDirs) lost(dir string) bool {
 	return !os.SameFile(k[dir], info)
 }
 
-// unwritable reports whether a file's disk has failed. It writes nothing, but tells before a send has to fail.
+// unwritable reports whether a file's disk has failed. It writes nothing, and can detect the failure before a send does.
 func unwritable(file string) bool {
 	fd, err := unix.Open(file, unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	if err == nil {

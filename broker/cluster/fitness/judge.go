@@ -15,7 +15,7 @@ const (
 	forgetAfter              = 10 * time.Minute
 )
 
-// A Sample says what a node lacks at one moment.
+// A Sample lists the resources that a node lacks at one moment.
 type Sample struct {
 	LogFailed   bool // a replica has stopped until the next restart
 	Unwritable  bool // the data directory is lost or read-only, or its disk returns errors

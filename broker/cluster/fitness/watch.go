@@ -21,7 +21,7 @@ type Options struct {
 	PortFull   func() bool
 	Stopping   func() bool                 // a node that is stopping leaves the routes by itself
 	Nodes      func() []inspect.NodeHealth // all nodes of the cluster
-	SetServing func(bool)                  // tells gRPC load balancers whether to use this node; may be nil
+	SetServing func(bool)                  // sets the status of the gRPC health service; may be nil
 }
 
 // Watch keeps groups.Set.Unfit and groups.Set.Disk current, and acts on the former, until stop is called.

@@ -67,7 +67,7 @@ func (m *Member) leaveRoutesIfStopping(b *groups.Replica) {
 }
 
 // AwaitRejoin returns when this node no longer makes it unsafe to stop another one, or when waiting would not help. It calls waiting
-// with what it waits for, and gives up if that returns false.
+// with the reason for the wait, and stops waiting if that returns false.
 func (m *Member) AwaitRejoin(ctx context.Context, waiting func(status string) bool) {
 	start := time.Now()
 	for ledAt := start; ctx.Err() == nil; sleep(ctx, drainInterval) {

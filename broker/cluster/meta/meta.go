@@ -25,8 +25,8 @@ type Group struct {
 const electionTime = 4 * time.Second
 
 // Retry calls change, which must be idempotent, until the result is not CodeServiceNotAvailable. It waits for an
-// election, but fails as soon as the group has been without a leader for longer than that. If it gives up after an attempt that
-// may still take effect, the error says so.
+// election, but fails as soon as the group has been without a leader for longer than that. If it fails after an attempt that
+// may still take effect, the error reports an unknown outcome.
 func (m Group) Retry(ctx context.Context, change func() *service.Error) *service.Error {
 	mayCommit := false
 	giveUp := func(rejected *service.Error) *service.Error {

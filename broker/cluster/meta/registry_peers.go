@@ -204,7 +204,7 @@ func (r *Registry) Handle(body []byte) ([]byte, *service.Error) {
 	return response, failed
 }
 
-// respond returns what the sender of q lacks of this node's state.
+// respond returns the part of this node's state that the sender of q lacks.
 func (r *Registry) respond(q *registryRequest) ([]byte, *service.Error) {
 	s := r.Current()
 	if q.Updates {

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/topology"
 )
 
-// The list of what a removal discards is committed with it, as part of the topology. The meta group's leader copies it from there to the
+// The list of a removal's discarded data is committed with it, as part of the topology. The meta group's leader copies it from there to the
 // audit log, so no node has to survive for that. The next removal waits for the copy.
 
 // Limits of a list of obstacles.
@@ -23,7 +23,7 @@ const (
 
 const moreObstacles = "more-obstacles"
 
-// Bounded cuts a list to its limits. Its last entry then counts the rest, including what an earlier call has cut from a part of it.
+// Bounded cuts a list to its limits. Its last entry then counts the rest, including the entries that an earlier call cut from a part of it.
 func Bounded(all []inspect.Obstacle) []inspect.Obstacle {
 	var listed []inspect.Obstacle
 	omitted := 0
@@ -67,7 +67,7 @@ func unpack(packed []byte) (list []inspect.Obstacle, _ error) {
 	return list, err
 }
 
-// Discarded returns what the removal of a broker group has given up. The topology keeps that only until the next removal.
+// Discarded lists the data that the removal of a broker group has discarded. The topology keeps that only until the next removal.
 func Discarded(p topology.Topology, group string) []inspect.Obstacle {
 	if d := p.LastDiscard; d != nil && d.Group == group {
 		if list, err := unpack(d.Packed); err == nil {
@@ -89,7 +89,7 @@ func NotRestored(groups []string) *topology.Discard {
 	return &topology.Discard{Group: groups[0], Packed: pack(list)}
 }
 
-// Audited is the goal that the audit log has the latest removal with its list, and that the topology says so.
+// Audited is the goal that the audit log has the latest removal with its list, and that the topology records this.
 type Audited struct{}
 
 func (Audited) next(s *State) Decision {

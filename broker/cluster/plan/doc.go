@@ -1,7 +1,7 @@
 // Package plan decides how a cluster changes (ADR 45). Next takes what one node knows and a goal, and returns the next step toward
 // that goal, or the obstacles. The package does no I/O, reads no clock and has no goroutines. Package change takes the steps.
 //
-// A plan has no memory. What the operator wants is in the topology or in a group's log, and how far a change has come follows from
+// A plan has no memory. The operator's request is in the topology or in a group's log, and how far a change has come follows from
 // the groups' statuses. Any node can therefore die after any step, and the goal can be replaced at any time. These rules hold:
 //
 //   - A replica is removed only together with or after the promotion of its replacement, and only if most of the new voters respond.

@@ -52,7 +52,7 @@ func (goal Led) next(s *State) Decision {
 	return take(Step{Action: Transfer, Group: g.Name, To: to, Unfit: s.status(s.Self).Unfit})
 }
 
-// A standing says how suitable a node is as a group's leader; less is better. Except on its way back to the preferred leader,
+// A standing ranks a node's suitability as a group's leader; less is better. Except on its way back to the preferred leader,
 // leadership moves only to a better standing, so it cannot go in circles.
 type standing int
 
@@ -162,7 +162,7 @@ func (s *State) heirs(g *Group) []uint64 {
 
 func (s *State) hasSuccessor(g *Group) bool { return len(s.heirs(g)) > 0 }
 
-// leaderStays explains why a group is still led by a node that should give it up.
+// leaderStays explains why a group is still led by a node that should hand it over.
 func (s *State) leaderStays(g *Group) Decision {
 	if s.hasSuccessor(g) {
 		return hindered(inspect.Waits, "leader-moving", "group", g.Name, "node", g.Leader)

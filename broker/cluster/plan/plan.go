@@ -12,7 +12,7 @@ type Goal interface {
 	next(*State) Decision
 }
 
-// A Decision has a step to take now, the obstacles, or neither if the goal is reached. It has both if one part of a goal can go on
+// A Decision has a step to take now, the obstacles, or neither if the goal is reached. It has both if one part of a goal can continue
 // while another cannot.
 type Decision struct {
 	Step      Step
@@ -32,7 +32,7 @@ type Action string
 const (
 	Open          Action = "open"           // start this node's replica
 	Close         Action = "close"          // take it out of service
-	Reroute       Action = "reroute"        // tell producers whether the group is retired
+	Reroute       Action = "reroute"        // update the routes, which are read-only for a retired group
 	Transfer      Action = "transfer"       // move the leadership to To, once that has been the decision for After
 	ChangeMembers Action = "change-members" // propose Members
 	NoteJoined    Action = "note-joined"    // store that the new replica of Request has joined

@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Added is the goal that all initial members of an added broker group run, and that the topology says so.
+// Added is the goal that all initial members of an added broker group run, and that the topology records this.
 type Added struct{ Group string }
 
 func (goal Added) next(s *State) Decision {
@@ -21,7 +21,7 @@ func (goal Added) next(s *State) Decision {
 	return finish(s.additionProgress(g))
 }
 
-// Drained is the goal that a drained node leads nothing, has no replicas if it is replaced, and that the topology says so. The goals
+// Drained is the goal that a drained node leads nothing, has no replicas if it is replaced, and that the topology records this. The goals
 // Led and Replicas do the work.
 type Drained struct{ Node uint64 }
 

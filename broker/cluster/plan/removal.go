@@ -17,13 +17,13 @@ import (
 // not seen. The removal is committed only if the topology still has the version from before the freeze. If it is not committed, the
 // group's leader raises that version before it ends the freeze. Exactly one of the two succeeds, however long either is delayed.
 
-// An Examination is the answer of a broker group's leader to the step Examine.
+// An Examination is the response of a broker group's leader to the step Examine.
 type Examination struct {
 	Obstacles []inspect.Obstacle `json:"obstacles"`
 	Remains   *topology.Remains  `json:"remains"`
 
 	Asked   inspect.ClusterChange `json:"-"` // Step.Change
-	Failure string                `json:"-"` // why there is no answer, or ""
+	Failure string                `json:"-"` // why there is no response, or ""
 }
 
 func (r Request) retire(s *State) Decision {
@@ -68,7 +68,7 @@ func WithoutWaits(all []inspect.Obstacle) []inspect.Obstacle {
 	return slices.DeleteFunc(all, func(o inspect.Obstacle) bool { return o.Effect == inspect.Waits })
 }
 
-// examine returns what the group's leader has found so far, and the next question for it, if any. The first one changes nothing, and
+// examine returns the obstacles that the group's leader has found so far, and the next request to it, if any. The first one changes nothing, and
 // the second one freezes the group.
 func (r Request) examine(s *State) (found []inspect.Obstacle, next Step) {
 	c, g, last := r.Change, s.group(r.Change.Group), r.Examined
@@ -92,7 +92,7 @@ func (r Request) examine(s *State) (found []inspect.Obstacle, next Step) {
 		Force: c.Force, DryRun: last == nil, IfVersion: s.Topology.Version, Removal: removal}}
 }
 
-// The codes of the obstacles that say that a broker group could not be asked. Another attempt may succeed.
+// The codes of the obstacles for a broker group that did not respond. Another attempt may succeed.
 const (
 	NoLeader      = "contents-unled"
 	NoAnswer      = "contents-unknown"

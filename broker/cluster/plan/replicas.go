@@ -54,7 +54,7 @@ func (goal Replicas) next(s *State) Decision {
 // RequestLifetime is how long a group's own request for other replicas is pursued.
 const RequestLifetime = 24 * time.Hour
 
-// lapsed returns why a request must be given up, or "". A leader of release e2119eae does not know the request, so it leaves it in place
+// lapsed returns why a request must be abandoned, or "". A leader of release e2119eae does not know the request, so it leaves it in place
 // when the operator cancels it there.
 func lapsed(r shard.MemberRequest, m shard.Members, now time.Time) string {
 	switch {
@@ -75,7 +75,7 @@ func fulfilled(r shard.MemberRequest, m shard.Members) bool {
 	return added && !isMember(m, r.Remove)
 }
 
-// moves returns what is left to do in a group. The replicas that are down come first, because the group lacks them already.
+// moves returns a group's remaining moves. The replicas that are down come first, because the group lacks them already.
 func (s *State) moves(g *Group) []move {
 	var urgent, others []move
 	if g.Request.Pending() {
@@ -110,7 +110,7 @@ func (s *State) advance(g *Group, m move) Decision {
 	case m.to != 0 && (s.isDown(m.to) || s.fitness(m.to) == inspect.CannotStore):
 		return s.targetUnusable(g, m)
 	}
-	// A leader of release e2119eae waits a day for a learner that has been given up. Any other removes it first, and at once.
+	// A leader of release e2119eae waits a day for an abandoned learner. Any other removes it first, and at once.
 	abandoned := func(id uint64) bool { return s.isDown(id) && !s.needs(g, id) }
 	if i := slices.IndexFunc(st.Members.Learners, abandoned); i >= 0 && g.Leader != s.Self {
 		return hindered(inspect.Blocks, "leader-awaits-lost", "group", g.Name, "node", g.Leader, "lost", st.Members.Learners[i])
@@ -152,7 +152,7 @@ func changeMembers(g *Group, c shard.MemberChange) Decision {
 	return take(Step{Action: ChangeMembers, Group: g.Name, Members: c})
 }
 
-// targetUnusable explains that the node that should get a replica cannot take it. The way out depends on who asked for the move.
+// targetUnusable explains that the node that should get a replica cannot take it. The advice depends on the command that requested the move.
 func (s *State) targetUnusable(g *Group, m move) Decision {
 	cause := "cause-down"
 	if !s.isDown(m.to) {

@@ -14,7 +14,7 @@ import (
 // retirement or a removal collects evidence, which the caller adds to the goal.
 type Request struct {
 	Change inspect.ClusterChange
-	// Objections holds the answers of the cluster's features to an inspect.Removal that has only the group's name.
+	// Objections holds the responses of the cluster's features to an inspect.Removal that has only the group's name.
 	Objections []inspect.Obstacle
 	// Topics holds the topics of each broker group that has responded to the step Survey. It is nil before that step.
 	Topics   map[string][]inspect.Topic

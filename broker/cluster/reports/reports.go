@@ -1,4 +1,4 @@
-// Package reports tells a node what the other nodes run, lead and suffer from. One goroutine for each of them polls its report.
+// Package reports exchanges each node's version, status and led broker groups. One goroutine polls each other node.
 package reports
 
 import (

@@ -14,7 +14,7 @@ const (
 	UnfitPorts       = "ports" // ephemeral ones
 )
 
-// Fitness says how badly a node is off. A greater value is worse.
+// Fitness grades a node's fault. A greater value is worse.
 type Fitness int
 
 // Values of Fitness.

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Obstacle is a reason why a change to the cluster cannot go on.
+// Obstacle is a reason why a change to the cluster cannot continue.
 type Obstacle struct {
 	Code   string            `json:"code"`             // identifies the kind of obstacle
 	Effect string            `json:"effect"`           // blocks, waits, discards or unknown
@@ -19,8 +19,8 @@ type Obstacle struct {
 const (
 	Blocks     = "blocks"   // it lasts until someone acts
 	Waits      = "waits"    // it passes by itself
-	Discards   = "discards" // the change would give up something that the cluster has promised to keep
-	MayDiscard = "unknown"  // it is not known what the change would give up
+	Discards   = "discards" // the change would discard something that the cluster has promised to keep
+	MayDiscard = "unknown"  // the change may discard data, but the amount is unknown
 )
 
 // NewObstacle returns an obstacle without its texts. fields holds alternating names and values. A duration becomes a number
@@ -47,7 +47,7 @@ func WholeSeconds(d time.Duration) time.Duration { return d.Truncate(time.Second
 
 // A Feature is a part of Contrail that has promised something about the messages in a broker group.
 type Feature interface {
-	// ObstaclesTo returns what the removal would cost the feature. It changes nothing, and does not ask other nodes.
+	// ObstaclesTo returns the feature's obstacles to a removal. It changes nothing, and does not ask other nodes.
 	ObstaclesTo(*Removal) []Obstacle
 }
 
@@ -73,5 +73,5 @@ type Removal struct {
 // ChangeResult is the response to a ClusterChange. Releases up to e2119eae send none.
 type ChangeResult struct {
 	Obstacles []Obstacle `json:"obstacles,omitempty"` // why the change was rejected
-	Discards  []Obstacle `json:"discards,omitempty"`  // what a forced removal has given up, or would in a dry run
+	Discards  []Obstacle `json:"discards,omitempty"`  // the data that a forced removal has discarded, or would discard in a dry run
 }

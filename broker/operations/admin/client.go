@@ -105,7 +105,7 @@ func (a *Client) Change(c inspect.ClusterChange) error {
 	return err
 }
 
-// ChangeWithResult is like Change, but also returns the obstacles or what was discarded. The result is nil if the node has sent none.
+// ChangeWithResult is like Change, but also returns the obstacles or the list of discarded data. The result is nil if the node has sent none.
 func (a *Client) ChangeWithResult(c inspect.ClusterChange) (result *inspect.ChangeResult, err error) {
 	body, err := json.Marshal(c)
 	if err == nil {

@@ -257,7 +257,7 @@ func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 // Full reports whether the port is at or just below its limit of connections.
 func (s *Server) Full() bool { return s.listener.Full() }
 
-// SetServing sets what the health service tells load balancers. The server handles calls either way.
+// SetServing sets the status that the health service reports to load balancers. The server handles calls either way.
 func (s *Server) SetServing(serving bool) {
 	status := healthpb.HealthCheckResponse_NOT_SERVING
 	if serving {

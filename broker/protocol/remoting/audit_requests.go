@@ -238,7 +238,7 @@ func topologySubject(_ *conn, f *wire.Frame) []auditSubject {
 	if change.DryRun || slices.Contains([]string{inspect.Address, inspect.PlanOf, inspect.Offer}, change.Kind) {
 		return nil
 	}
-	change.Discards, change.Removal, change.Remains = nil, nil, nil // the meta group's leader records what a removal has discarded
+	change.Discards, change.Removal, change.Remains = nil, nil, nil // the meta group's leader records the discarded data
 	s := auditSubject{resource: audit.Resource("brokerGroup", change.Group), details: audit.ValuesOf(change)}
 	if slices.Contains([]string{inspect.AddGroup, inspect.DrainOf, inspect.Undrain}, change.Kind) {
 		s.action = "cluster." + change.Kind // as for the same changes through the API

@@ -200,7 +200,7 @@ func formatTime(micros int64) string {
 	return time.UnixMicro(micros).Format("2006-01-02T15:04:05.000Z07:00")
 }
 
-// groupLog is what the backups have of one broker group's log.
+// groupLog holds the backed-up parts of one broker group's log.
 type groupLog struct {
 	Selected          // the record that reaches the requested time
 	records  []*Group // that record and the earlier ones, newest first

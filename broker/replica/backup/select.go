@@ -70,9 +70,9 @@ func (e *LackError) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// WithoutAdvice says how to restore the other broker groups if one cannot be restored.
+// WithoutAdvice explains how to restore the other broker groups if one cannot be restored.
 func WithoutAdvice(group string) string {
-	return "add --without-group " + group + " to restore the others and give up all of its messages"
+	return "add --without-group " + group + " to restore the others and discard all of its messages"
 }
 
 // Select decides which broker groups a restore to the time to, in Unix microseconds, returns. These are all groups that

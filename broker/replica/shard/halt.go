@@ -3,7 +3,7 @@ package shard
 import "sync"
 
 // A replica halts if its log fails, if it waits for disk space, or if its loop hangs in a call to the disk. It then neither leads nor
-// notices a new leader, so its Status must not repeat what it last knew.
+// notices a new leader, so its Status must not report the last leader that it knew.
 
 // stuckChecks is how many calls of CheckStuck in a row must find that the loop has not ticked.
 const stuckChecks = 10

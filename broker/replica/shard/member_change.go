@@ -21,8 +21,8 @@ var errMembersChanged = errors.New("the replicas have changed since it was plann
 
 // A MemberChange is one change of a group's membership. An ID of 0 means none. A promotion and a removal together use joint consensus.
 type MemberChange struct {
-	// From must still be the membership when the change is proposed. A change that outlives its caller's patience could
-	// otherwise combine with the next one into a membership that nobody has checked.
+	// From must still be the membership when the change is proposed. A change that outlives its caller's timeout could
+	// otherwise combine with the next one into an unchecked membership.
 	From                     Members
 	Learner, Promote, Remove uint64
 }
@@ -75,7 +75,7 @@ func (st *Status) KeepsMajority(add, remove uint64) bool {
 // MemberRequestSetting holds the group's MemberRequest. It is in the log so that the next leader carries on.
 const MemberRequestSetting = "member-request"
 
-// MemberJoinedSetting holds a copy of the request whose new replica has joined. It is a setting of its own, so that a late write cannot
+// MemberJoinedSetting holds a copy of the request whose new replica has joined. It is a separate setting, so that a late write cannot
 // undo a later request.
 const MemberJoinedSetting = "member-request-joined"
 

@@ -22,7 +22,7 @@ type Retirement struct {
 	Remains *Remains `json:"remains,omitempty"`
 }
 
-// Remains holds what only a removed broker group knew, and what is needed to judge its messages afterward.
+// Remains holds the facts that only a removed broker group had, and that verdicts on its messages need.
 type Remains struct {
 	Broadcasting []string `json:"broadcasting,omitempty"` // the consumer groups that broadcast
 	// Tags holds the last subscription of each consumer group that filters a topic by tags, by topic and then by group.
@@ -54,7 +54,7 @@ func (r Remains) Bounded() *Remains {
 	return &r
 }
 
-// Discard lists what the removal of a broker group has given up.
+// Discard lists the data that the removal of a broker group has discarded.
 type Discard struct {
 	Group   string `json:"group"`
 	Packed  []byte `json:"packed"`            // a JSON array of inspect.Obstacle, compressed with gzip
@@ -120,7 +120,7 @@ func (p Topology) AbandonRemoval(group string) (Topology, error) {
 	return p.next(), nil
 }
 
-// DiscardAudited returns the topology which says that the audit log has the list of a group's removal.
+// DiscardAudited returns the topology that records that the audit log has the list of a group's removal.
 func (p Topology) DiscardAudited(group string) Topology {
 	d := p.LastDiscard
 	if d == nil || d.Group != group || d.Audited {

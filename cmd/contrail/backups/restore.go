@@ -75,7 +75,7 @@ func Restore(load func() (config.Config, error)) *cobra.Command {
 	c.Flags().StringVar(&to, "to", "", "point in time to restore, such as 2026-12-24T08:15:00+01:00 (default: the newest backup)")
 	c.Flags().BoolVar(&p.withoutTrail, "without-trail", false, "do not restore the trail; rebuild it from the restored log")
 	c.Flags().StringSliceVar(&without, "without-group", nil,
-		"broker groups to give up, with all of their messages; they count as removed by force")
+		"broker groups to discard, with all of their messages; they count as removed by force")
 	c.Flags().BoolVar(&standby, "standby", false, "restore a node of the standby site, which then follows the primary")
 	c.Flags().StringVar(&p.rate, "rate", "0", "maximum bytes per second to read from the backup; 0 means no limit")
 	return c
