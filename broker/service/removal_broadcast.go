@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -84,8 +83,8 @@ func (b *broadcastProgress) note(g *inspect.Group, k offset.Key, client string, 
 	b.byReader[reader][client] = c
 }
 
-// withoutRestarted returns the IDs of a topic's consumers, except those that have come back with another ID. Each later ID stands for
-// at most one earlier one.
+// withoutRestarted returns the IDs of a topic's consumers, except those that have come back with another ID. Each later ID replaces
+// at most one earlier one. A common host is no evidence, because several consumers can share one.
 func withoutRestarted(all map[string]*broadcaster, online []string) (ids []string) {
 	byConnection := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
 		return cmp.Or(cmp.Compare(all[a].connectedAt, all[b].connectedAt), cmp.Compare(a, b))
@@ -97,7 +96,7 @@ func withoutRestarted(all map[string]*broadcaster, online []string) (ids []strin
 		}
 		old := all[id]
 		i := slices.IndexFunc(unmatched, func(later string) bool {
-			return all[later].connectedAt > old.pulledAt && (hostOf(later) == hostOf(id) || all[later].resumes(old))
+			return all[later].connectedAt > old.pulledAt && all[later].resumes(old)
 		})
 		if i < 0 {
 			ids = append(ids, id)
@@ -106,12 +105,6 @@ func withoutRestarted(all map[string]*broadcaster, online []string) (ids []strin
 		}
 	}
 	return append(ids, online...)
-}
-
-// hostOf returns the address with which a client ID starts.
-func hostOf(clientID string) string {
-	host, _, _ := strings.Cut(clientID, "@")
-	return host
 }
 
 // resumes reports whether c has skipped nothing that old had yet to receive.

@@ -165,10 +165,10 @@ func TestRemovalRecognizesARestartedBroadcastingConsumer(t *testing.T) {
 		age  time.Duration // of its connection
 		want string
 	}{
-		"on the same host":        {"10.0.0.1@2", 5, 0, ""},
-		"it resumes elsewhere":    {"10.0.0.2@1", 2, 0, ""},
-		"it skips elsewhere":      {"10.0.0.2@1", 5, 0, "broadcast-behind:3"},
-		"it ran beside the other": {"10.0.0.1@2", 0, time.Minute, "broadcast-behind:3"},
+		"it skips on the same host": {"10.0.0.1@2", 5, 0, "broadcast-behind:3"},
+		"it resumes elsewhere":      {"10.0.0.2@1", 2, 0, ""},
+		"it skips elsewhere":        {"10.0.0.2@1", 5, 0, "broadcast-behind:3"},
+		"it ran beside the other":   {"10.0.0.1@2", 0, time.Minute, "broadcast-behind:3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withOrders(t, func(t *testing.T, s *Service, c *core.Client) {
