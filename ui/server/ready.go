@@ -33,10 +33,10 @@ func (s *Server) readyz(c echo.Context) error {
 	}
 	// A node keeps its clients while no other is better, because it still serves them. Only monitoring always hears that it cannot store.
 	fitness, steers := inspect.FitnessOf(n.Unfit), external || asksFor(c, "caughtUp")
-	if fitness == inspect.CannotStore && !steers || fitness != inspect.Fit && inspect.AnyFitter(s.alternatives(external), fitness) {
+	if fitness == inspect.CannotStore && !steers || fitness != inspect.Fit && inspect.AnyFitter(s.alternatives(c), fitness) {
 		return c.String(http.StatusServiceUnavailable, "this node cannot work properly ("+n.Unfit+"); see contrail cluster status\n")
 	}
-	if external && s.o.ExternalFull != nil && s.o.ExternalFull() && slices.ContainsFunc(s.alternatives(external), isFit) {
+	if external && s.o.ExternalFull != nil && s.o.ExternalFull() && slices.ContainsFunc(s.alternatives(c), isFit) {
 		return c.String(http.StatusServiceUnavailable, "this node has no room for more external clients\n")
 	}
 	for _, g := range n.Groups { // a follower is ready too, because it forwards requests to the leader
@@ -67,8 +67,9 @@ func (s *Server) readyz(c echo.Context) error {
 	return c.String(http.StatusOK, "ready\n")
 }
 
-// alternatives returns the other nodes, or only those that take external clients.
-func (s *Server) alternatives(external bool) []inspect.NodeHealth {
+// alternatives returns the other nodes, without those that are known to fail the request's checks.
+func (s *Server) alternatives(request echo.Context) []inspect.NodeHealth {
+	external, caughtUp := asksFor(request, "external"), asksFor(request, "caughtUp")
 	if s.o.Cluster == nil {
 		return nil
 	}
@@ -77,7 +78,16 @@ func (s *Server) alternatives(external bool) []inspect.NodeHealth {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(c.Health.Nodes), func(n inspect.NodeHealth) bool {
-		return n.ID == c.Node || external && (n.Status == nil || n.Status.ExternalLeaders == 0)
+		if n.ID == c.Node || n.Status == nil {
+			return true
+		}
+		return external && n.Status.ExternalLeaders == 0 || caughtUp && isBehind(n, c.Groups)
+	})
+}
+
+func isBehind(n inspect.NodeHealth, groups []inspect.BrokerGroup) bool {
+	return slices.ContainsFunc(groups, func(g inspect.BrokerGroup) bool {
+		return g.HasReplicaOn(n.ID) && !g.CaughtUp(n.ID, slices.Contains(n.Status.Repairing, g.Name))
 	})
 }
 

@@ -62,7 +62,8 @@ type clusterSource = call.Cluster
 
 func (b besideNode) Cluster() inspect.Cluster {
 	nodes := []inspect.NodeHealth{{ID: 1, Status: &inspect.NodeStatus{ExternalLeaders: 1}}, {ID: 2, Status: b.other}}
-	return inspect.Cluster{Node: 1, Health: &inspect.ClusterHealth{Nodes: nodes}}
+	group := inspect.BrokerGroup{Name: "broker-a", Leader: 2, Members: []inspect.BrokerMember{{ID: 1}, {ID: 2}}}
+	return inspect.Cluster{Node: 1, Groups: []inspect.BrokerGroup{group}, Health: &inspect.ClusterHealth{Nodes: nodes}}
 }
 
 // A node fails a check only in favor of a better one, so that a cause that all nodes share leaves them in service.
@@ -77,6 +78,7 @@ func TestUnfitNodeIsNotReady(t *testing.T) {
 	}{
 		"another is fit":            {short, false, &status{ExternalLeaders: 1}, 503, 503, 503},
 		"but has no external port":  {short, false, &status{}, 503, 503, 200},
+		"the other is behind":       {short, false, &status{Repairing: []string{"broker-a"}}, 503, 200, 200},
 		"all are short":             {short, false, &status{Unfit: short, ExternalLeaders: 1}, 200, 200, 200},
 		"the other is down":         {short, false, nil, 200, 200, 200},
 		"the other's log failed":    {short, false, &status{Stopped: "EIO"}, 200, 200, 200},
