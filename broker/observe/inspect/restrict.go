@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
@@ -39,12 +40,13 @@ func VisibleSubscriptions(v Visibility, all []Subscription) []Subscription {
 	return only(all, func(s *Subscription) bool { return v.SeesTopic(s.Topic) })
 }
 
-// VisibleAttributes returns a topic's attributes without the request modes of the groups that v does not see.
-func VisibleAttributes(v Visibility, all map[string]string) map[string]string {
+// VisibleAttributes returns a topic's attributes without the request modes of the groups that v does not see. It also leaves out the
+// topology, which names the topics and groups of removed broker groups. v must be a restricted user.
+func VisibleAttributes(v Visibility, topic string, all map[string]string) map[string]string {
 	visible := maps.Clone(all)
 	maps.DeleteFunc(visible, func(name, _ string) bool {
 		group, isMode := strings.CutPrefix(name, catalog.RequestModePrefix)
-		return isMode && !v.SeesGroup(group)
+		return isMode && !v.SeesGroup(group) || topic == topology.Topic
 	})
 	return visible
 }
@@ -57,7 +59,7 @@ func (t *Topic) Restrict(v Visibility) bool {
 	groups := VisibleGroups(v, t.Groups)
 	t.HiddenGroups = len(groups) < len(t.Groups)
 	t.Groups = groups
-	t.Attributes = VisibleAttributes(v, t.Attributes)
+	t.Attributes = VisibleAttributes(v, t.Name, t.Attributes)
 	return true
 }
 

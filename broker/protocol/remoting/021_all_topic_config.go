@@ -24,8 +24,10 @@ func allTopicConfig(c *conn, call *rpc.Call, f *wire.Frame) {
 	}
 	table := topics.part(f, body)
 	for name, t := range table {
-		t.Attributes = inspect.VisibleAttributes(v, t.Attributes)
-		table[name] = t
+		if v != nil {
+			t.Attributes = inspect.VisibleAttributes(v, t.Name, t.Attributes)
+			table[name] = t
+		}
 	}
 	body["topicConfigTable"] = table
 	call.JSON(body, rpc.Field{Name: "totalTopicNum", Value: strconv.Itoa(topics.count)})

@@ -21,6 +21,8 @@ func topicConfig(c *conn, call *rpc.Call, f *wire.Frame) {
 		call.Fail(service.CodeTopicNotExist, "No topic in this broker. topic: %s", f.String("topic"))
 		return
 	}
-	t.Attributes = inspect.VisibleAttributes(c.viewer(), t.Attributes)
+	if v := c.viewer(); v != nil {
+		t.Attributes = inspect.VisibleAttributes(v, t.Name, t.Attributes)
+	}
 	call.JSON(t)
 }
