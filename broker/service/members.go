@@ -86,7 +86,7 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 	next := shard.MemberRequest{Add: add, Remove: remove, Since: time.Now().UnixMilli()}
 	earlier := s.awaitEarlier(next)
 	if earlier.Pending() && earlier.Add == add && earlier.Remove == remove {
-		return nil
+		return s.request(next) // a request expires, so repeating it starts its time again
 	}
 	if st := s.store.Shard.Status(); earlier.Add != 0 && !next.Cancels(earlier) && canCatchUp(&st, earlier.Add) {
 		return core.Reject(core.CodeSystemBusy, "another change of the replicas of broker group %s is in progress",
@@ -95,15 +95,22 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 	if err := s.checkChange(add, remove, earlier); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-	defer cancel()
-	if err := s.store.Shard.RequestMembers(ctx, next); err != nil {
-		return s.store.Reject(err)
+	if err := s.request(next); err != nil {
+		return err
 	}
 	if earlier.Pending() {
 		s.progress(inspect.Failed, journal.ReplicasNotChanged, earlier, "error", "a later request has taken its place")
 	}
 	s.progress(inspect.Running, journal.ReplicasChanging, next)
+	return nil
+}
+
+func (s *Members) request(r shard.MemberRequest) *core.Error {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	if err := s.store.Shard.RequestMembers(ctx, r); err != nil {
+		return s.store.Reject(err)
+	}
 	return nil
 }
 
