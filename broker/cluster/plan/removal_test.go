@@ -110,7 +110,7 @@ func TestARequestLapses(t *testing.T) {
 
 func TestARemovalRecordsWhatTheTrailNeeds(t *testing.T) {
 	s := healthy(retiredB)
-	remains := topology.Remains{Broadcasting: []string{"g"}, Unreleased: true, Topics: slices.Repeat([]string{"orders"}, 5000)}.Bounded()
+	remains := topology.Remains{Broadcasting: []string{"g"}, Unreleased: true, Topics: slices.Repeat([]string{"orders"}, 20_000)}.Bounded()
 	if remains.Topics != nil || !remains.Unreleased || len(remains.Broadcasting) != 1 {
 		t.Errorf("got %+v", remains)
 	}

@@ -102,10 +102,10 @@ func applyRemoval(s *State, c inspect.ClusterChange) (topology.Topology, error) 
 		return old, errNotAudited
 	}
 	removed := p.Retired[c.Group]
-	removed.Harmless, removed.Remains = c.Force && len(c.Discards) == 0, c.Remains
+	removed.Harmless = c.Force && len(c.Discards) == 0
 	p.Retired[c.Group] = removed
 	p.LastDiscard = &topology.Discard{Group: c.Group, Packed: pack(c.Discards)}
-	return p, nil
+	return p.WithRemains(c.Group, c.Remains), nil
 }
 
 // Finished returns the topology in which the change of a step Finish is complete.

@@ -1,8 +1,10 @@
 package topology
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -18,7 +20,7 @@ type Retirement struct {
 	Harmless  bool  `json:"harmless,omitempty"` // whether it was forced, but found nothing to discard
 	// FromVersion is the version of the topology that the removal has replaced. It identifies the group's last freeze.
 	FromVersion uint64 `json:"fromVersion,omitempty"`
-	// Remains is nil if the group could not be asked.
+	// Remains is nil if the group could not be asked, or later removals have needed the space.
 	Remains *Remains `json:"remains,omitempty"`
 }
 
@@ -33,15 +35,41 @@ type Remains struct {
 	Topics     []string `json:"topics,omitempty"`
 }
 
-// maxRemainsBytes limits Remains as JSON, because the topology keeps it forever.
-const maxRemainsBytes = 16 << 10
+// Limits on Remains as JSON. With the list of discarded data, the topology must fit in one command of the log.
+const (
+	maxRemainsBytes    = 128 << 10
+	maxAllRemainsBytes = 256 << 10
+)
 
-// Bounded leaves out whole fields until the rest is small enough. Their absence makes a verdict more cautious.
-func (r Remains) Bounded() *Remains {
-	tooLarge := func() bool {
-		encoded, _ := json.Marshal(r) // strings always encode
-		return len(encoded) > maxRemainsBytes
+func (r *Remains) size() int {
+	encoded, _ := json.Marshal(r) // strings always encode
+	return len(encoded)
+}
+
+// WithRemains returns the topology with the remains of a removed group, at the same version. If they do not fit, it drops those of the
+// oldest removals, whose trail expires first.
+func (p Topology) WithRemains(group string, remains *Remains) Topology {
+	p.Retired = maps.Clone(p.Retired)
+	newestFirst := slices.SortedFunc(maps.Keys(p.Retired), func(a, b string) int {
+		return cmp.Or(cmp.Compare(p.Retired[b].FromVersion, p.Retired[a].FromVersion), cmp.Compare(a, b))
+	})
+	total := 0
+	for _, name := range newestFirst {
+		r := p.Retired[name]
+		if name == group {
+			r.Remains = remains
+		}
+		if total += r.Remains.size(); total > maxAllRemainsBytes {
+			r.Remains = nil
+		}
+		p.Retired[name] = r
 	}
+	return p
+}
+
+// Bounded leaves out whole fields until the rest is small enough. Verdicts then treat the consumer groups like any other.
+func (r Remains) Bounded() *Remains {
+	tooLarge := func() bool { return r.size() > maxRemainsBytes }
 	if tooLarge() {
 		r.Topics = nil
 	}

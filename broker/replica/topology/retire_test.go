@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"fmt"
 	"testing"
 )
 
@@ -74,5 +75,24 @@ func TestRestoredKeepsOnlyWhatDoesNotReferToTheOldNodes(t *testing.T) {
 		Groups: []Group{{Name: "added", InitialMembers: []uint64{7}, Addrs: map[uint64]string{}, AddedAt: 3, Done: true}}}
 	if got := old.Restored([]string{"a", "b", "listed"}, []uint64{7}).Encode(); string(got) != string(want.Encode()) {
 		t.Errorf("got %s, want %s", got, want.Encode())
+	}
+}
+
+func TestManyRemovalsKeepTheTopologySmall(t *testing.T) {
+	large := Remains{Tags: map[string]map[string]string{}}
+	for i := range 1500 {
+		large.Tags[fmt.Sprint("company-orders-", i)] = map[string]string{fmt.Sprint("company-billing-", i): "paid || refunded"}
+	}
+	var p Topology
+	for i := range GroupsMax {
+		name := fmt.Sprint("g", i)
+		p, _ = p.Retire(name, 1).RemoveGroup(name, 2, false)
+		p = p.WithRemains(name, large.Bounded())
+		if r := p.Retired[name].Remains; r == nil || len(r.Tags) != len(large.Tags) {
+			t.Fatalf("removal %d has lost its tags", i)
+		}
+	}
+	if size := len(p.Encode()); size > maxAllRemainsBytes+16<<10 || !p.Retired["g0"].Removed {
+		t.Errorf("the topology has %d bytes, and g0 is %+v", size, p.Retired["g0"])
 	}
 }
