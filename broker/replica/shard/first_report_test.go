@@ -2,7 +2,6 @@ package shard
 
 import (
 	"testing"
-	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 )
@@ -13,7 +12,7 @@ func TestANewLeaderWaitsToCompareItsClock(t *testing.T) {
 		name   string
 		voters []uint64
 		ticks  int
-		yields bool
+		waits  bool
 	}{
 		{"just started", []uint64{1, 2, 3}, 0, true},
 		{"the others send no reports", []uint64{1, 2, 3}, successorTicks, false},
@@ -22,8 +21,8 @@ func TestANewLeaderWaitsToCompareItsClock(t *testing.T) {
 		r := &reporting{env: &env{}, raftState: &raftState{}, tally: &tally{reports: map[uint64]*report{1: {}}}, ticks: c.ticks}
 		r.opts.PeerMessage = func(uint64, PeerMessageKind, []byte) {}
 		r.id, r.conf = 1, &pb.ConfState{Voters: c.voters}
-		if got := r.yields(time.Now()); got != c.yields {
-			t.Errorf("%s: yields = %v", c.name, got)
+		if got := r.awaitsFirstReport(); got != c.waits {
+			t.Errorf("%s: waits = %v", c.name, got)
 		}
 	}
 }

@@ -26,15 +26,16 @@ type proposer struct {
 	*pipeline
 	*sealState
 
-	guarded         *guardedProposals
-	lites           *liteTopics
-	membership      *membership
-	repairs         *repairer
-	scheduler       *scheduler
-	disk            *diskSpace
-	retentionWaits  func() bool // see reclaimer.waitsForEntries
-	yields          func(now time.Time) bool
-	holdsLiteTopics func() bool
+	guarded           *guardedProposals
+	lites             *liteTopics
+	membership        *membership
+	repairs           *repairer
+	scheduler         *scheduler
+	disk              *diskSpace
+	retentionWaits    func() bool // see reclaimer.waitsForEntries
+	yields            func(now time.Time) bool
+	awaitsFirstReport func() bool
+	holdsLiteTopics   func() bool
 
 	builder       entry.Builder
 	batching      *batching
@@ -79,7 +80,7 @@ func (s *proposer) mayPropose() bool {
 	if len(s.commands) == 0 && len(s.pending) == 0 && !s.proposals.needsScan && !s.offsetsReady() {
 		return false
 	}
-	if s.waitsForBatch() {
+	if s.awaitsFirstReport() || s.waitsForBatch() {
 		return false
 	}
 	if s.syncing == nil || !s.opts.Durable {
@@ -139,7 +140,7 @@ func (s *proposer) pendingFull() bool {
 // appends to a leader's log.
 func (s *proposer) propose() error {
 	s.linger()
-	if s.wantSeal && !s.yields(s.opts.Now()) {
+	if s.wantSeal && !s.awaitsFirstReport() && !s.yields(s.opts.Now()) {
 		if err := s.repairs.endSegment(); err != nil {
 			return err
 		}

@@ -43,6 +43,8 @@ type report struct {
 	Lacks   int64         `json:"lacks,omitempty"` // see keeper.unloggedDeletions
 	// NodeUnfit is nil from earlier releases. It is not a value of Unfit, because they take an unknown one for lost messages.
 	NodeUnfit *bool `json:"nodeUnfit"`
+	// WantsReply is set by a replica that has just started. The others may still have a report from before its restart.
+	WantsReply bool `json:"wantsReply,omitempty"`
 
 	ticks  int   // age of the report
 	origin int64 // the sender's clock when this replica started, in Unix milliseconds
@@ -86,7 +88,7 @@ func (s *reporting) exchangeReports(now time.Time) {
 		s.opts.Log.Warn("this replica leads only if no other can", "reason", s.unfit)
 	}
 	s.ticks++
-	if s.ticks%reportEvery == 1 || s.unfit != before || s.own().Admits != s.admits() {
+	if s.ticks%reportEvery == 1 || s.unfit != before || s.own().Admits != s.admits() || s.awaitsFirstReport() {
 		s.renewReport(now)
 		s.sendReport(slices.Concat(s.conf.GetVoters(), s.conf.GetVotersOutgoing(), s.conf.GetLearners())...)
 	}
@@ -99,6 +101,7 @@ func (s *reporting) renewReport(now time.Time) {
 	if s.unfit != UnfitNode {
 		r.Unfit = s.unfit
 	}
+	r.WantsReply = s.awaitsFirstReport()
 	s.reports[s.id] = r
 }
 
@@ -120,11 +123,15 @@ func (s *reporting) onReport(a peerMessage) {
 	if a.from == s.id || json.Unmarshal(a.body, got) != nil {
 		return
 	}
-	if s.reports[a.from] == nil { // it may have just started, and must check its clock before it is elected
-		s.sendReport(a.from)
-	}
+	mayHaveStarted := s.reports[a.from] == nil || got.WantsReply
 	got.origin = got.Clock - s.clock.uptime(s.opts.Now()).Milliseconds()
 	s.reports[a.from] = got
+	if own := s.own(); own != nil {
+		own.WantsReply = false
+	}
+	if mayHaveStarted { // it must check its clock before it leads
+		s.sendReport(a.from)
+	}
 }
 
 func (s *reporting) whyUnfit(now time.Time) string {
@@ -209,24 +216,21 @@ func (s *reporting) transferIfUnfit() {
 	}
 }
 
-// yields reports whether this leader must not form an entry, because its clock is unchecked, or is wrong and another replica
-// can take over. Timestamps never decrease, so one entry from the future would fire timers and expire lite topics for good.
+// yields reports whether this leader must not form an entry, because its clock is wrong and another replica can take
+// over. Timestamps never decrease, so one entry from the future would fire timers and expire lite topics for good.
 func (s *reporting) yields(now time.Time) bool {
-	if !s.hasHeardAnother() {
-		return s.expectsFirstReport()
-	}
-	return s.clock.clockError(now) > 0 && (s.leaderTicks < successorTicks || s.successor() != 0)
+	return s.hasHeardAnother() && s.clock.clockError(now) > 0 && (s.leaderTicks < successorTicks || s.successor() != 0)
 }
 
 func (s *reporting) hasHeardAnother() bool {
 	return len(s.reports) > 1 || len(s.reports) == 1 && s.reports[s.id] == nil
 }
 
-// expectsFirstReport reports whether this replica has only just started, and so could not compare its clock yet. A pending transfer
-// can make it the leader that early. The wait is limited, because the earliest releases send no reports.
-func (s *reporting) expectsFirstReport() bool {
+// awaitsFirstReport reports whether this replica has only just started, and could not compare its clock yet. A transfer can make it
+// the leader that early, and its proposals then wait. The wait is limited, because the earliest releases send no reports.
+func (s *reporting) awaitsFirstReport() bool {
 	exchangesReports := s.opts.PeerMessage != nil && !s.opts.Mirror
-	return exchangesReports && len(s.conf.GetVoters()) > 1 && s.ticks < successorTicks
+	return s.ticks < successorTicks && exchangesReports && len(s.conf.GetVoters()) > 1 && !s.hasHeardAnother()
 }
 
 // mayLackMessages reports whether another replica may have messages that this one has lost or deleted.

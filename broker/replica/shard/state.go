@@ -157,8 +157,9 @@ func (s *Shard) connect() {
 		intake: &s.intake, pipeline: &s.pipeline, sealState: &s.sealState,
 		guarded: &s.guarded, lites: &s.lites, membership: &s.membership,
 		repairs: &s.repairs, scheduler: &s.scheduler,
-		batching: newBatching(s.opts.stepped), yields: s.reporting.yields, holdsLiteTopics: s.holdsLiteTopics,
-		disk: &s.disk, retentionWaits: func() bool { return s.reclaimer.waitsForEntries },
+		batching: newBatching(s.opts.stepped), yields: s.reporting.yields, awaitsFirstReport: s.reporting.awaitsFirstReport,
+		holdsLiteTopics: s.holdsLiteTopics,
+		disk:            &s.disk, retentionWaits: func() bool { return s.reclaimer.waitsForEntries },
 	}
 	s.guarded = guardedProposals{
 		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, intake: &s.intake,
