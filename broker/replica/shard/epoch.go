@@ -6,7 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	pb "go.etcd.io/raft/v3/raftpb"
+
 	"github.com/contrailmq/contrail/broker/base/inject"
+	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/fork"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/offset"
@@ -44,9 +47,9 @@ type Remainder struct {
 	FS   vfs.FS
 }
 
-// ErrForked is returned by Open if the checkpoint includes entries that a promotion has left out. They have been set
-// aside, and the caller must empty the directory.
-var ErrForked = errors.New("the checkpoint includes entries that the promoted site does not have")
+// ErrForked is returned by Open if entries that a promotion has left out cannot be undone, because the checkpoint includes them or
+// they have deleted messages. They have been set aside, and the caller must empty the directory.
+var ErrForked = errors.New("the replica has applied entries that the promoted site does not have")
 
 // Forks returns the points from which this log has reused the offsets of another, through forced promotions and restores.
 func (s *Shard) Forks() []fork.Point {
@@ -180,7 +183,7 @@ func (s *checkpoints) cutAt(fork End, c *checkpoint) error {
 			return fmt.Errorf("save the entries after %d, which the promoted site does not have: %w", fork.Index, err)
 		}
 	}
-	if c.Applied > fork.Index {
+	if c.Applied > fork.Index || s.deletesAfter(fork.Index) {
 		return ErrForked
 	}
 	keep := min(s.log.LastIndex(), fork.Index)
@@ -189,4 +192,29 @@ func (s *checkpoints) cutAt(fork End, c *checkpoint) error {
 		keep = c.Applied
 	}
 	return s.log.TruncateFrom(keep + 1)
+}
+
+// deletesAfter reports whether an entry after index may have freed files. Cutting it off would not bring them back, although the
+// promoted site may still need their messages: a scheduled one may have been copied forward only in another entry that is cut off.
+func (s *checkpoints) deletesAfter(index uint64) (deletes bool) {
+	for next := max(index+1, s.log.FirstIndex()); next <= s.log.LastIndex() && !deletes; next++ {
+		b, err := s.batchAt(next)
+		if err == nil {
+			err = b.Commands(func(kind entry.Kind, _ []byte) error {
+				deletes = deletes || kind == entry.KindDelete
+				return nil
+			})
+		}
+		deletes = deletes || err != nil
+	}
+	return deletes
+}
+
+// batchAt reads one entry. Those of raft itself yield an empty batch.
+func (s *checkpoints) batchAt(index uint64) (entry.Batch, error) {
+	r, err := s.log.ReadOne(index)
+	if err != nil || pb.EntryType(r.Type) != pb.EntryNormal {
+		return entry.Batch{}, err
+	}
+	return entry.Decode(r.Data)
 }

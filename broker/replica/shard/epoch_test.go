@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -41,5 +42,23 @@ func TestAForkMattersForAsLongAsDeadLettersAreKept(t *testing.T) {
 		if got := s.ForkFacts(offset.Key{Topic: topic}).KeepFor; got != want {
 			t.Errorf("%s: got %v, want %v", topic, got, want)
 		}
+	}
+}
+
+func TestADeletionBeyondTheForkCannotBeCutOff(t *testing.T) {
+	s := stepped(t, vfs.NewMem())
+	s.opts.Epoch.SetAside = func(Remainder) error { return nil }
+	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
+	quiesce(t, s)
+	fork := End{Index: s.log.LastIndex(), Term: s.Term()}
+	s.Command(entry.KindTopicPut, topicBody(t, "refunds"))
+	quiesce(t, s)
+	if s.checkpoints.deletesAfter(fork.Index) {
+		t.Error("a new topic counts as a deletion")
+	}
+	s.Command(entry.KindDelete, []byte("{}"))
+	quiesce(t, s)
+	if err := s.checkpoints.cutAt(fork, &checkpoint{}); !errors.Is(err, ErrForked) {
+		t.Errorf("got %v, want ErrForked", err)
 	}
 }
