@@ -9,6 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/storage/seglog"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // dedupGroup is one of two broker groups that deduplicate the topic orders. It is its leader's Siblings.
@@ -152,5 +154,16 @@ func TestSendsDoNotWaitForTwoSlowRounds(t *testing.T) {
 		if _, _, took := a.send(farFuture(i)); took > 3*time.Second {
 			t.Errorf("send %d took %s", i, took)
 		}
+	}
+}
+
+func TestASegmentThatIsDatedTooEarlyStaysInTheWindow(t *testing.T) {
+	s := stepped(t, vfs.NewMem())
+	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
+	quiesce(t, s)
+	since := s.opts.Now().Add(-time.Hour).UnixMilli()
+	segs := []seglog.SegmentInfo{{LastIndex: s.log.LastIndex()}, {CreatedMillis: since - time.Hour.Milliseconds()}}
+	if ends := s.checkpoints.segmentEnds(segs, since); ends[0] < since {
+		t.Errorf("the segment ended at %d, before the window's start at %d", ends[0], since)
 	}
 }

@@ -50,8 +50,13 @@ func (s *checkpoints) loadIdentities(c *checkpoint) error {
 	s.identities.Trim(s.inbox.memory.Identities.Share(s.opts.Dir, len(topics) > 0), 0, func(string) (int64, bool) { return 0, false })
 	s.identities.Ages.Note(s.opts.Now, 0, c.LastMicros/1000, false)
 	now := min(c.LastMicros/1000, s.opts.Now().UnixMilli())
+	var longest time.Duration
+	for _, e := range topics {
+		longest = max(longest, e.DedupWindow()+minJump)
+	}
+	ends := s.segmentEnds(segs, now-longest.Milliseconds())
 	for i := 0; i+1 < len(segs) && segs[i].Seq <= c.Sealed && !s.opts.Bug.Is(inject.ForgetIdentities); i++ {
-		ended, byTag := segs[i+1].CreatedMillis, map[uint16][]string{}
+		ended, byTag := ends[i], map[uint16][]string{}
 		for _, e := range topics {
 			if tag := dedup.TopicTag(e.Name); ended >= now-(e.DedupWindow()+minJump).Milliseconds() {
 				byTag[tag] = append(byTag[tag], e.Name)
@@ -69,6 +74,23 @@ func (s *checkpoints) loadIdentities(c *checkpoint) error {
 		}
 	}
 	return nil
+}
+
+// segmentEnds returns a time in Unix milliseconds by which each sealed segment had ended, or 0 if that was before since. The next
+// segment's date is not enough: a replica whose clock is behind may date it before it has applied any entry.
+func (s *checkpoints) segmentEnds(segs []seglog.SegmentInfo, since int64) []int64 {
+	ends := make([]int64, len(segs))
+	for i := len(segs) - 2; i >= 0; i-- {
+		ends[i] = segs[i+1].CreatedMillis
+		if !segs[i].Offloaded {
+			last, _ := s.batchAt(segs[i].LastIndex) // without it, the date must do
+			ends[i] = max(ends[i], last.NowMicros/1000)
+			if last.NowMicros != 0 && ends[i] < since {
+				break
+			}
+		}
+	}
+	return ends
 }
 
 // shrunkEvery is the interval between the events about a window that is too short.
