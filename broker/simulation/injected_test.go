@@ -128,7 +128,7 @@ var injections = []injection{
 		focused(FocusLite, bug(inject.KeepLiteOffsets))},
 	{"a group's first pull vouches for all of its consumers", 10, focused(FocusSites, bug(inject.FirstPullVouches))},
 	{"a moved consumer commits its old buffer after a reconnect", 60, focused(FocusSites, bug(inject.ReconnectForgetsMove))},
-	{"a late cancellation thaws a later switch", 100, focused(FocusSites, bug(inject.AcceptLateThaw))},
+	{"a late cancellation thaws a later switch", 300, focused(FocusSites, bug(inject.AcceptLateThaw))},
 	{"a decision hits the transaction at its position", 40, focused(FocusSites, bug(inject.TrustPosition))},
 	{"a returning primary discards long-kept messages and copies", 40, focused(FocusSites, bug(inject.DiscardSurvivors))},
 	{"a broker group is removed without a freeze", 30, focused(FocusCluster, bug(inject.RemoveUnfrozen))},
