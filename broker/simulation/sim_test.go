@@ -76,10 +76,14 @@ func seedCount() int {
 	return 100
 }
 
-// ownFocus runs some of every 50 seeds again, with a focus. Merging retained files takes longer than other runs last.
+// ownFocus returns the focus with which some seeds run again. Merging retained files takes longer than other runs last.
 // The timer cursor is seldom rewound, because a leader with a wrong clock usually hands over first.
-var ownFocus = map[uint64]Focus{0: FocusKeep, 5: FocusTimers, 10: FocusTimers, 15: FocusTimers, 20: FocusTimers,
-	25: FocusTimers, 30: FocusTimers, 35: FocusTimers, 40: FocusTimers}
+func ownFocus(seed uint64) (_ Focus, ok bool) {
+	if seed%50 == 0 {
+		return FocusKeep, true
+	}
+	return FocusTimers, seed%5 == 0 || seed%2 == 1
+}
 
 // TestSeeds runs the seeds in sequence, or a sample of them unless -seeds is given. It reruns the first failing
 // seed to record its history.
@@ -95,7 +99,7 @@ func TestSeeds(t *testing.T) {
 			continue
 		}
 		configs := []Config{{Seed: seed, Focus: Focus(*focus)}}
-		if own, ok := ownFocus[seed%50]; ok && *focus == 0 {
+		if own, ok := ownFocus(seed); ok && *focus == 0 {
 			configs = append(configs, Config{Seed: seed, Focus: own})
 		}
 		for _, c := range configs {
