@@ -322,7 +322,8 @@ func TestSecondAckInAGap(t *testing.T) {
 	m := f.send("twice")
 	f.deliver(m, byGRPC)
 	f.settle(m, "acknowledged")
-	f.shipped = append(f.shipped, trail.Shipped{Node: "n1", Broker: "a", Source: trail.SourceJournal, FromMicros: f.now, ToMicros: f.tick(), NotRecorded: 1})
+	f.shipped = append(f.shipped, trail.Shipped{AtMicros: f.now, Node: "n1", Broker: "a", Source: trail.SourceJournal, FromMicros: f.now,
+		ToMicros: f.tick(), NotRecorded: 1})
 	f.settle(m, "acknowledged")
 	store, q := f.open(t)
 	if _, _, all := run(t, store, q); describe(&all[0].Outcome) != "unknown uncounted 1 hole" {
