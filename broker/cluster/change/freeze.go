@@ -41,7 +41,12 @@ func (e *Executor) examine(ctx context.Context, c inspect.ClusterChange) (*plan.
 	if c.Force { // before the list is cut, so that only discards are counted
 		found = plan.WithoutWaits(found)
 	}
-	return &plan.Examination{Obstacles: plan.Bounded(found), Remains: r.Service().Remains(&removal).Bounded()}, nil
+	remains := r.Service().Remains(&removal)
+	kept := remains.Bounded()
+	if len(kept.Tags) < len(remains.Tags) {
+		e.Log.Warn("too many tag subscriptions to keep; after the removal, filtered messages count as skipped or discarded", "broker", c.Group)
+	}
+	return &plan.Examination{Obstacles: plan.Bounded(found), Remains: kept}, nil
 }
 
 // trailTimeout is how long the check of a removal waits for the trail.

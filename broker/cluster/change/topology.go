@@ -147,7 +147,7 @@ func (e *Executor) commit(ctx context.Context, change func(topology.Topology) (t
 	case p.Version == old.Version && !waiting:
 		e.adopt(p)
 		return false, nil
-	case svc.Term() != st.Term: // change has waited for other nodes, and another leader may have committed meanwhile
+	case svc.Term() != st.Term: // change has waited for other nodes, and another leader may have committed since
 		return false, e.noMetaLeader()
 	}
 	topic := catalog.NewTopic(topology.Topic, 1)
@@ -159,6 +159,12 @@ func (e *Executor) commit(ctx context.Context, change func(topology.Topology) (t
 		return false, rejected
 	}
 	e.adopt(p)
+	for name, r := range old.Retired {
+		if r.Remains != nil && p.Retired[name].Remains == nil {
+			e.Log.Warn("dropped the subscriptions of a removed broker group to make room; its filtered messages now count as skipped or discarded",
+				"broker", name)
+		}
+	}
 	return true, nil
 }
 
