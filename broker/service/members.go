@@ -120,7 +120,7 @@ func canCatchUp(st *shard.Status, id uint64) bool {
 	return st.Responds(id) && !p.Full
 }
 
-// awaitEarlier gives an earlier request finishTimeout to end, unless next cancels it, and returns it if it has not. A client may see
+// awaitEarlier waits up to finishTimeout for an earlier request to end, unless next cancels it, and returns it if it has not. A client may see
 // its result just before the leader clears it.
 func (s *Members) awaitEarlier(next shard.MemberRequest) shard.MemberRequest {
 	for end := time.Now().Add(finishTimeout); ; time.Sleep(shard.TickInterval / 5) {

@@ -47,7 +47,7 @@ func (s *Service) noteBroadcast(p *pull, next int64) {
 	if !s.Members.Retired.Load() || p.identity.ClientID == "" {
 		return
 	}
-	if _, end, _ := p.Queue.Bounds(); next > end { // the consumer is told to go back
+	if _, end, _ := p.Queue.Bounds(); next > end { // the response resets the consumer's offset
 		return
 	}
 	if g, _ := s.store.Membership().Group(p.req.Group); g.Broadcasts() {

@@ -39,7 +39,7 @@ func newClusterBackups(c *cluster) *clusterBackups {
 
 func (w *world) unixMicros() int64 { return epoch.UnixMicro() + w.now }
 
-// backUpOrRestore is one episode of the operator who makes backups and tries them out.
+// backUpOrRestore is one episode in which the operator makes or restores a backup.
 func (b *clusterBackups) backUpOrRestore(p *process) {
 	switch {
 	case !b.enabled:
@@ -261,7 +261,7 @@ func (b *clusterBackups) restoreCluster() bool {
 	return true
 }
 
-// reinstall gives a stopped server new disks. Without any, it becomes a spare.
+// reinstall replaces a stopped server's disks. Without any, it becomes a spare.
 func (s *server) reinstall(disks map[string]*vfs.Mem, p topology.Topology) error {
 	s.siteEpoch++ // so that no message of the old cluster arrives
 	s.disk, s.read, s.replica.svc, s.replicas = vfs.NewMem(), 0, nil, nil

@@ -27,7 +27,7 @@ type clusterLedger struct {
 	byID     map[string]*clusterMessage
 	audited  map[string]bool // the resources that have an audit record
 
-	// These start over when the cluster is restored, which begins a new era.
+	// These start over when the cluster is restored, which starts a new era.
 	era      int
 	logs     map[string]*groupTruth
 	topology topology.Topology // the newest that is committed
@@ -216,7 +216,7 @@ func (l *clusterLedger) noteTopology(encoded []byte, micros int64) error {
 	return nil
 }
 
-// noteResult checks that a command has listed what the topology says was discarded.
+// noteResult checks that a command has listed the same discarded data as the topology.
 func (l *clusterLedger) noteResult(group string, listed []inspect.Obstacle) {
 	r := l.removals[group]
 	if r == nil {

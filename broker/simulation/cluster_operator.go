@@ -38,7 +38,7 @@ func (c *cluster) insist(p *process, change inspect.ClusterChange) (result inspe
 	return result, ok
 }
 
-// changeServers is one episode of the operator who drains and replaces servers.
+// changeServers is one episode in which the operator drains and replaces servers.
 func (c *cluster) changeServers(p *process) {
 	w, l := c.w, c.leader(metaGroup)
 	if l == nil || !c.replicasSettled() {
@@ -244,7 +244,7 @@ func (c *cluster) idleServer() uint64 {
 	return id
 }
 
-// changeGroups is one episode of the operator who adds, retires and removes broker groups.
+// changeGroups is one episode in which the operator adds, retires and removes broker groups.
 func (c *cluster) changeGroups(p *process) {
 	w, removable := c.w, c.ledger.groups()[1:]
 	if len(removable) == 0 || len(removable) < 3 && w.chance(35) {

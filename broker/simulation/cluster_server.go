@@ -276,7 +276,7 @@ var (
 	errUnanswered = service.Reject(service.CodeServiceNotAvailable, "%s no response", service.OutcomeUnknown)
 )
 
-// audit stands in for the audit log.
+// audit models the audit log.
 func (s *server) audit(ctx context.Context, b *audit.Batch) error {
 	s.mayDie(ctx)
 	var r audit.Record

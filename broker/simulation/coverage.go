@@ -125,7 +125,7 @@ const (
 	LostAsLearner    // replacements lost in that role
 	LostInJoint
 	LostAsVoter
-	TwoAtOnce       // replacements that began during another
+	TwoAtOnce       // replacements that started during another
 	UndrainedMidway // undrains during a replacement
 	Retargeted      // replacements that got another server midway
 	LearnersDropped

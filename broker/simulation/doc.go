@@ -17,7 +17,7 @@
 // each acknowledged message reaches every group or is listed as lost.
 //
 // With FocusCluster, a run has several broker groups, whose servers run the real planner and executor of changes to a cluster. It
-// checks that a removal loses only what it has listed, and that a restore has everything that existed at its time.
+// checks that a removal loses only the messages that it has listed, and that a restore has everything that existed at its time.
 //
 // Raft draws its election timeouts from crypto/rand.Reader, which Run replaces. A process can
 // therefore execute only one run at a time.

@@ -197,7 +197,7 @@ func (m *member) open() (shard.Stepper, error) {
 	return shard.OpenStepped(m.options())
 }
 
-// machine returns the member that stands for m's machine. It differs from m only if that has several replicas.
+// machine returns the member that represents m's machine. It differs from m only if that has several replicas.
 func (m *member) machine() *member {
 	if m.replica != nil {
 		return m.replica.server.member

@@ -99,7 +99,7 @@ func (w *world) coveredChange(c shard.MemberChange) {
 	}
 }
 
-// state returns what the leader l knows. These runs have no topology, so the replacement is a request of the group itself.
+// state returns the planner's input at the leader l. These runs have no topology, so the replacement is a request of the group itself.
 func (r *replacement) state(l *member) *plan.State {
 	g := plan.Group{BrokerGroup: inspect.BrokerGroup{Name: brokerGroup, Leader: l.raft()}, Raft: l.shard.Status()}
 	switch {

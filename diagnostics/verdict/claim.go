@@ -73,7 +73,7 @@ func (f *facts) conclude(c claim) Verdict {
 	if c.unacknowledged && c.because.Code != "" {
 		v.Values["step"] = stepPrefix + c.because.Code
 	}
-	if v.Because == trail.BrokerGroupRemoved { // the advice depends on what the copy was waiting for
+	if v.Because == trail.BrokerGroupRemoved { // the advice depends on the copy's state at the removal
 		v.Values["step"] = stepPrefix + v.Code
 	}
 	if !Section.Has(v.Values["step"]) {

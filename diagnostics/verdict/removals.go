@@ -7,7 +7,7 @@ import (
 
 // This file words the verdicts on copies whose broker group was removed.
 
-// Codes of the verdicts on a copy that was discarded with its broker group, by what it was waiting for.
+// Codes of the verdicts on a copy that was discarded with its broker group, by its state at the removal.
 const (
 	discardedUnread    = "removed"
 	discardedDelivered = "removed-delivered"

@@ -48,7 +48,7 @@ func (sh *shipping) removalGap(r *trail.Removal, now int64) (g trail.Gap, open b
 		return g, true
 	case r.AtMicros == 0: // that release recorded no end, so package fate calls each unsettled message unknown instead
 		return g, false
-	case r.Orderly() && now < r.AtMicros+lag: // the record is on its way, and the group was idle
+	case r.Orderly() && now < r.AtMicros+lag: // the record is still being shipped, and the group was idle
 		return g, false
 	}
 	// A gap reaches back by the clocks' slack, and must not put the records that were shipped in doubt.

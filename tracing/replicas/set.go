@@ -88,7 +88,7 @@ type Set struct {
 	longHold    atomic.Int64 // the last result of holdInCluster
 
 	spareSince     atomic.Int64              // in Unix microseconds, or 0; see spare.go
-	announcedSpare atomic.Pointer[time.Time] // nil unless the reports say so
+	announcedSpare atomic.Pointer[time.Time] // nil until the reports have announced it
 
 	tee          trail.Sink      // exports spans; may be nil
 	shipping     context.Context // ends in StopShipping

@@ -35,7 +35,7 @@ func (m *Member) Serving(restart bool) {
 	m.markRouted() // its own name server lists it as the leader until the real one has registered
 }
 
-// Stopping reports whether the node has been told to stop.
+// Stopping reports whether the node has received a signal to stop.
 func (m *Member) Stopping() bool { return m.stopping.Load() != 0 }
 
 // DescribeLife adds to the node's status whether it has just started or recovered, or is stopping.

@@ -71,7 +71,7 @@ func (a *clusterClient) removeGroupCommand() *cobra.Command {
 			return a.request(done, inspect.ClusterChange{Kind: inspect.RemoveGroup, Group: name, Force: force, DryRun: !yes})
 		})
 	c.Flags().BoolVar(&yes, "yes", false, "remove the group instead of only checking it")
-	c.Flags().BoolVar(&force, "force", false, "list what the removal discards, such as unconsumed messages, and with --yes discard it")
+	c.Flags().BoolVar(&force, "force", false, "list the data that the removal discards, such as unconsumed messages; add --yes to discard it")
 	return c
 }
 
