@@ -8,6 +8,12 @@ statement.balanced-filtered:
 statement.empty:
   en: "{topic} stored no messages in this period."
   zh: "{topic} 在该时段没有存储消息。"
+statement.only-newer:
+  en: "{topic} stored {n:count|message|messages} in this period, which the trail does not have yet. Try again in a few seconds."
+  zh: "{topic} 在该时段存储了 {n:number} 条消息，但消息轨迹尚未收录。请几秒后重试。"
+statement.newer:
+  en: "This leaves out {n:count|newer message|newer messages}, which the trail does not have yet."
+  zh: "另有 {n:number} 条较新的消息尚未被消息轨迹收录，未计入统计。"
 statement.missed:
   en: "{n:number} of {stored:count|message|messages} {n:plural|was|were} dead-lettered, skipped or deleted unread in {group}."
   zh: "{stored:number} 条消息中有 {n:number} 条在 {group} 中进入死信队列、被跳过或未消费即过期。"

@@ -232,6 +232,9 @@ func (r *Reconciliation) absenceGap() *trail.Gap {
 			return &r.coverage.Gaps[i]
 		}
 	}
+	if r.newer > 0 {
+		return new(r.newerGap())
+	}
 	missing := sizeOf(r.spans)
 	for _, t := range r.recorded {
 		missing -= min(t.Messages, t.To-t.From)

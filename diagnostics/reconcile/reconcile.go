@@ -57,6 +57,7 @@ type Reconciliation struct {
 	recorded     []trail.Tally // the trail's tallies of those messages, by queue and recordedStep
 	recordedStep int64
 	inLog        int64
+	newer        int64 // the messages of the requested period that follow its shortened end
 	exact        bool
 	topicDeleted int64
 	repeated     trail.RepeatedSends
@@ -124,7 +125,29 @@ func begin(ctx context.Context, source trail.Ledger, q Query, step int64) (*Reco
 	}
 	r.setBasis(&basis)
 	r.setGroup()
+	if err := r.countNewer(); err != nil {
+		return nil, err
+	}
 	return r, r.findSpans(ctx)
+}
+
+// countNewer asks the log for the messages that setBasis has cut off the period. Without that, a trail that is a few seconds
+// behind would make a young topic look empty.
+func (r *Reconciliation) countNewer() error {
+	from, to := r.period.ToMicros/1000, min(r.query.ToMicros, r.coverage.ToMicros)/1000
+	if from >= to {
+		return nil
+	}
+	logged, err := r.query.Log(r.period.Topic, from, to)
+	for _, l := range logged {
+		r.newer += l.To - l.From
+	}
+	return err
+}
+
+// newerGap returns the gap that hides the messages that countNewer has found.
+func (r *Reconciliation) newerGap() trail.Gap {
+	return trail.Gap{Code: trail.GapBehind, FromMicros: r.period.ToMicros}
 }
 
 // few reports whether reading the records of spans costs less than querying their totals.

@@ -81,6 +81,8 @@ type Statement struct {
 	Stored     int64 `json:"stored"`     // number of messages stored in the period, which is the sum of the rows
 	// how many of them the log still has, by its own index; the others were counted from the trail's offsets
 	InLog int64 `json:"inLog"`
+	// how many further messages the requested period has after toMicros, which the trail does not have yet; they are in no row
+	Newer int64 `json:"newer,omitempty"`
 	// whether stored is certain; false if the log no longer has the whole period and the trail has a gap in it
 	Exact bool `json:"exact"`
 	// Whether the group consumed or filtered every message, and is known to have consumed none twice other than by a
@@ -171,7 +173,7 @@ func (r *Reconciliation) OverTime(ctx context.Context, stepMicros int64) (*State
 	for i := range s.Rows {
 		s.Rows[i].sort()
 	}
-	s.Balanced = s.Exact && s.accidental() == 0 &&
+	s.Balanced = s.Exact && s.Newer == 0 && s.accidental() == 0 &&
 		s.Messages(Once)+s.Messages(Repeated)+s.Messages(Filtered) == s.Stored
 	s.Render()
 	return s, byTime.parts(), nil
@@ -181,7 +183,7 @@ func (r *Reconciliation) OverTime(ctx context.Context, stepMicros int64) (*State
 func (r *Reconciliation) Header() *Statement {
 	s := &Statement{Topic: r.period.Topic, Group: r.period.Group, FromMicros: r.period.FromMicros,
 		ToMicros: r.period.ToMicros, AsOfMicros: r.asOf, InLog: r.inLog, Exact: r.exact, Coverage: r.coverage,
-		Stored: sizeOf(r.spans), TopicDeletedMicros: r.topicDeleted, RepeatedSends: r.repeated}
+		Stored: sizeOf(r.spans), Newer: r.newer, TopicDeletedMicros: r.topicDeleted, RepeatedSends: r.repeated}
 	for _, row := range Rows {
 		s.Rows = append(s.Rows, RowTotal{Row: row})
 	}
@@ -195,6 +197,9 @@ func (r *Reconciliation) Header() *Statement {
 		for _, g := range r.coverage.Missing(trail.Need{Source: source, FromMicros: s.FromMicros, Lag: trail.UsualLag}) {
 			s.Gaps = append(s.Gaps, verdict.GapEvidence(g))
 		}
+	}
+	if r.newer > 0 {
+		s.Gaps = append(s.Gaps, verdict.GapEvidence(r.newerGap()))
 	}
 	return s
 }

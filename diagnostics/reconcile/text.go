@@ -44,6 +44,8 @@ func (s *Statement) Localize(l catalog.Locale) {
 		code, n = "repeated", s.accidental()
 	case s.Messages(Pending) > 0:
 		code, n = "pending", s.Messages(Pending)
+	case s.Stored == 0 && s.Newer > 0:
+		code, n = "only-newer", s.Newer
 	case s.Stored == 0:
 		code = "empty"
 	case s.Messages(Filtered) > 0:
@@ -60,6 +62,9 @@ func (s *Statement) Localize(l catalog.Locale) {
 	s.Text = sentence(code, n)
 	if code == "discarded" && missed > 0 {
 		s.Text += " " + sentence("missed", missed)
+	}
+	if s.Newer > 0 && code != "only-newer" {
+		s.Text += " " + sentence("newer", s.Newer)
 	}
 	if s.ForcedRemoval != nil {
 		s.Text += " " + Section.Text(l, "statement.removal", map[string]string{"gap": gapText(l, s.ForcedRemoval)})

@@ -85,13 +85,15 @@ func (s *Reader) nextView(ctx context.Context) (*view, error) {
 	last := trail.Update(ctx, key, func(last *view) *view { return last })
 	// Without trail.Pin, queries cannot share a snapshot, so they read only the store. So does a request that has already
 	// forced a write, because each further snapshot would force another.
-	_, pinned := trail.Began(ctx)
+	began, pinned := trail.Began(ctx)
 	fromMemory := pinned && !s.storedOnly && (last == nil || !last.needsStore.Load())
 	v, err := s.takeView(ctx, fromMemory)
 	if err != nil {
 		return nil, err
 	}
 	v.needsStore.Store(!fromMemory)
+	wasBehind := v.Behind || last != nil && last.Behind
+	v.Behind = wasBehind && v.ShippedToMicros < began.UnixMicro()
 	return trail.Update(ctx, key, func(last *view) *view {
 		if last != nil && !v.replaces(last) {
 			return last

@@ -541,6 +541,17 @@ func TestABusyNodeMakesAnyLagAGap(t *testing.T) {
 	}
 }
 
+func TestAFlushMakesUpForAMissingSnapshot(t *testing.T) {
+	s := openPooled(t)
+	s.SetHolders(&scriptedHolders{missing: recent.Missing{Behind: true}})
+	ctx := trail.Pin(t.Context())
+	began, _ := trail.Began(ctx)
+	s.Follow(func() trail.Status { return trail.Status{ShippedToMicros: began.UnixMicro()} })
+	if c := s.Read(trail.Everything).Coverage(ctx, began.UnixMicro()-second, began.UnixMicro()+60*second); len(c.Gaps) > 0 {
+		t.Errorf("got the gaps %+v, although the store has all rows from before the request", c.Gaps)
+	}
+}
+
 func TestHashesMatchTheServer(t *testing.T) {
 	s, rows := openPooled(t), 0
 	err := s.query(t.Context(), func(r driver.Rows) error {

@@ -134,6 +134,6 @@ func (r *Rows) Bytes() (n int) {
 // Missing says which of the newest rows a query may not see.
 type Missing struct {
 	Silent []string // the nodes or leaders that may have rows but have not provided them
-	// Behind means that a node of a cluster could neither provide its rows nor write them at once. Any lag is then a gap.
+	// Behind means that a shipper has not provided all its rows. Unless a flush makes up for that, any lag is then a gap.
 	Behind bool
 }

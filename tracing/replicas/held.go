@@ -117,8 +117,8 @@ func (h holders) Recent(ctx context.Context) (*recent.Rows, recent.Missing) {
 
 // recent is like Recent, but does not ask the given nodes.
 func (h holders) recent(ctx context.Context, without []uint64) (*recent.Rows, recent.Missing) {
-	// Without a snapshot, a query relies on the engine's flush. That does not wait for other nodes that are busy.
-	behind := recent.Missing{Behind: h.t.o.Cluster != nil}
+	// Without a snapshot, a query relies on the engine's flush. That does not wait for shippers that are busy or starting.
+	asked, behind := time.Now().UnixMicro(), recent.Missing{Behind: true}
 	if st := h.t.status(h.r); st.Stopped != "" || st.LagMicros > lagCurrent.Microseconds() {
 		return nil, behind
 	}
@@ -158,10 +158,12 @@ func (h holders) recent(ctx context.Context, without []uint64) (*recent.Rows, re
 		return nil, recent.Missing{Silent: leaders}
 	}
 	if hasLog := slices.ContainsFunc(rows.Shippers, func(s recent.Shipper) bool { return s.Log != "" }); !hasLog {
-		return nil, recent.Missing{}
+		return nil, behind
 	}
+	// A slow shipper responds before it has read everything. Only this node's times are comparable with asked.
+	missing := recent.Missing{Silent: unreachable, Behind: snapshots[len(others)].Through < asked}
 	if rows.Usable() {
-		return rows, recent.Missing{Silent: unreachable}
+		return rows, missing
 	}
 	// The rows must be written first, which is common after a change of leader. Request the write directly: the engine
 	// lets queries share a flush for a second, so its flush can miss the newest rows.
@@ -171,7 +173,7 @@ func (h holders) recent(ctx context.Context, without []uint64) (*recent.Rows, re
 		behind.Silent = unreachable
 		return nil, behind
 	}
-	return rows.Written(), recent.Missing{Silent: unreachable}
+	return rows.Written(), missing
 }
 
 // others returns the IDs of the nodes to request rows from. Like sharedState, it skips a node that has stopped
@@ -315,8 +317,11 @@ func (h holders) writeOwn(ctx context.Context) recent.Progress {
 
 // Stored implements clickhouse.Holders. The nodes' reports cannot tell, because they are older than the flush.
 func (h holders) Stored() (micros int64, held bool) {
+	if h.t.ownsStore() {
+		return h.r.status().ShippedToMicros, true
+	}
 	c := h.t.o.Cluster
-	if c == nil || h.t.o.Server != nil || h.t.hasEarlierRelease(time.Now()) {
+	if h.t.o.Server != nil || h.t.hasEarlierRelease(time.Now()) {
 		return 0, false
 	}
 	others, _ := h.others()

@@ -75,6 +75,18 @@ func TestSnapshotOfACluster(t *testing.T) {
 	}
 }
 
+// Just after the start, a node serves queries although its shipper has not provided or written a row.
+func TestASingleNodeWithoutASnapshotIsBehind(t *testing.T) {
+	h := holders{&Set{o: Options{Log: slog.New(slog.NewTextHandler(t.Output(), nil))}}, &replica{}}
+	h.t.selector.current.Store(&selection{replica: h.r})
+	if rows, m := h.Recent(t.Context()); rows != nil || !m.Behind {
+		t.Errorf("got %+v and %+v", rows, m)
+	}
+	if micros, held := h.Stored(); micros != 0 || !held {
+		t.Errorf("the store counts as complete up to %d, and held is %v", micros, held)
+	}
+}
+
 // A new leader's memory starts after rows that other nodes have not written yet.
 func TestAnUnusableSnapshotIsWritten(t *testing.T) {
 	h := twoOthers(t, func(node uint64, q HeldRequest) (any, error) {

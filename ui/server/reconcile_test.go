@@ -116,6 +116,48 @@ func TestReconciliationPagesAndExports(t *testing.T) {
 	}
 }
 
+// startingTrail has no rows, because it has shipped nothing in the last five seconds.
+type startingTrail struct{ *ledgerTrail }
+
+func (l startingTrail) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, error) {
+	b, err := l.ledgerTrail.Basis(ctx, q)
+	b.ShippedToMicros -= (5 * time.Second).Microseconds()
+	b.Coverage.Add(trail.Gap{Code: trail.GapBehind, FromMicros: b.ShippedToMicros})
+	return b, err
+}
+
+func (startingTrail) Stored(context.Context, trail.LedgerQuery, int64) ([]trail.Tally, error) {
+	return nil, nil
+}
+
+func (startingTrail) WithKeys(context.Context, trail.LedgerQuery, []string, func(string, *trail.Message) error) error {
+	return nil
+}
+
+func TestReconciliationNamesMessagesThatTheTrailHasNotReached(t *testing.T) {
+	for stored, fate := range map[int64]string{10: "unknown", 0: "not-sent"} {
+		at := time.Now().Add(-time.Millisecond).UnixMilli()
+		c := newConsole(t, func(o *call.Options) {
+			o.ReadTrail = reading(startingTrail{&ledgerTrail{fakeTrail: &fakeTrail{}}})
+			o.StoredBetween = func(_ string, from, to int64) ([]inspect.QueueSpan, error) {
+				span := inspect.QueueSpan{Broker: "broker-a", Max: stored}
+				if from <= at && at < to {
+					span.To = stored
+				}
+				return []inspect.QueueSpan{span}, nil
+			}
+		})
+		s := decode[api.Reconciliation](t, c.get(t, "/api/v1/reconciliation"+reconciled))
+		if complete := stored == 0; s.Stored != 0 || s.Newer != stored || s.Balanced != complete || (len(s.Gaps) == 0) != complete {
+			t.Errorf("with %d messages in the log: got %+v", stored, s)
+		}
+		got := decode[api.KeyFates](t, post(c, "/reconciliation/keys"+reconciled, `{"keys":["k"]}`))
+		if len(got.Fates) != 1 || got.Fates[0].Fate != fate {
+			t.Errorf("with %d messages in the log: got %+v, want %s", stored, got.Fates, fate)
+		}
+	}
+}
+
 func TestReconciliationRejects(t *testing.T) {
 	c, _ := ledgerConsole(t, nil)
 	c.broker.topics["chats"] = inspect.Topic{Name: "chats", Attributes: map[string]string{"message.type": "LITE"}}
