@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -223,6 +224,28 @@ func TestModulesShareTheirDependencies(t *testing.T) {
 			if want[name] = cmp.Or(want[name], version); want[name] != version {
 				t.Errorf("%s has %s %s, want %s", dir, name, version, want[name])
 			}
+		}
+	}
+}
+
+// errors.Is with a Unix error number compiles for Windows, but is never true there.
+func TestErrorNumbersAreComparedPortably(t *testing.T) {
+	comparison := regexp.MustCompile(`errors\.Is\(\w+, syscall\.E[A-Z]+\)`)
+	onlyUnix := regexp.MustCompile(`_(test|linux|unix)\.go$`)
+	for _, top := range []string{"broker", "tracing", "diagnostics", "alerts", "ui", "cmd/contrail"} {
+		err := filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
+			if err == nil && d.Name() == "node_modules" {
+				return filepath.SkipDir
+			}
+			if err == nil && strings.HasSuffix(path, ".go") && !onlyUnix.MatchString(path) {
+				if found := comparison.FindString(read(t, path)); found != "" {
+					t.Errorf("%s has %s; use platform.Is", path, found)
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
 		}
 	}
 }

@@ -3,11 +3,11 @@ package source
 import (
 	"os"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/diagnostics/findings"
@@ -43,13 +43,11 @@ func (a *Source) ownReport() engine.Node {
 	return f
 }
 
-// openFiles returns the number of open file descriptors and their limit.
+// openFiles returns the number of open file descriptors and their limit. Both are 0 except on Linux.
 func openFiles() (l engine.Limit) {
 	l.Name = "files"
-	var rlimit syscall.Rlimit
-	d, err := os.ReadDir("/proc/self/fd")
-	if err == nil && syscall.Getrlimit(syscall.RLIMIT_NOFILE, &rlimit) == nil {
-		l.Used, l.Max = int64(len(d)), int64(min(rlimit.Cur, 1<<40))
+	if d, err := os.ReadDir("/proc/self/fd"); err == nil {
+		l.Used, l.Max = int64(len(d)), int64(platform.DescriptorLimit())
 	}
 	return l
 }

@@ -13,9 +13,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/contrailmq/contrail/broker/base/platform"
 )
 
 // published pins the chDB npm package that contains the library for each architecture. Packages are
@@ -302,11 +303,11 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 		return nil, err
 	}
 	for {
-		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		if err == nil {
+		locked, err := platform.TryLock(file)
+		if locked {
 			return func() { _ = file.Close() }, nil
 		}
-		if !errors.Is(err, unix.EWOULDBLOCK) && !errors.Is(err, unix.EINTR) {
+		if err != nil && !platform.Is(err, syscall.EINTR) {
 			_ = file.Close()
 			return nil, err
 		}

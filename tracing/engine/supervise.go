@@ -18,8 +18,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // Options configure an Engine.
@@ -341,20 +339,6 @@ func (e *Engine) child(ctx context.Context) error {
 		}
 		return e.end(cmd, lifeline, ended, err)
 	}
-}
-
-// inUse reports whether an engine holds the lock on a data directory, as one that is still exiting may.
-func inUse(dir string) bool {
-	f, err := os.Open(filepath.Join(dir, "status"))
-	if err != nil {
-		return !errors.Is(err, os.ErrNotExist)
-	}
-	defer f.Close()
-	if unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil {
-		return true
-	}
-	_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // a process that is being forked may share the descriptor
-	return false
 }
 
 // start starts the child. Closing lifeline asks the child to exit. The child writes one line to the ready pipe when it

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -98,4 +99,4 @@ func writeFile(name string, data []byte) error {
 }
 
 // damaged reports whether a failure to read a file means that its contents are gone.
-func damaged(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EIO) }
+func damaged(err error) bool { return errors.Is(err, fs.ErrNotExist) || platform.Is(err, syscall.EIO) }

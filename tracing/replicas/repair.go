@@ -13,8 +13,7 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/engine"
@@ -342,7 +341,7 @@ func checkAccess(dir string) error {
 		if err != nil || d.Type()&fs.ModeSymlink != 0 {
 			return err
 		}
-		if err := unix.Access(path, unix.R_OK|unix.W_OK); err != nil {
+		if err := platform.CheckAccess(path); err != nil {
 			return &fs.PathError{Op: "read and write", Path: path, Err: err}
 		}
 		return nil

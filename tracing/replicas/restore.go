@@ -15,6 +15,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
@@ -100,7 +101,7 @@ func (k *keeper) restoreSlice(ctx context.Context, store *clickhouse.Store, name
 		}
 		return err
 	})
-	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EIO) {
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable && !errors.Is(err, fs.ErrNotExist) && !platform.Is(err, syscall.EIO) {
 		return err
 	}
 	if err == nil {

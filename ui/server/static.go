@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
@@ -62,10 +63,15 @@ func newStatic(from fs.FS, basePath string) (*static, error) {
 	return s, nil
 }
 
+// essentialTypes holds the media types that browsers insist on. Package mime asks the system, and on Windows any installed
+// program may have registered another.
+var essentialTypes = map[string]string{".html": "text/html; charset=utf-8", ".js": "text/javascript; charset=utf-8",
+	".css": "text/css; charset=utf-8", ".svg": "image/svg+xml"}
+
 func newFile(name string, data []byte) (*file, error) {
 	sum := sha256.Sum256(data)
 	f := &file{name: name, etag: `"` + hex.EncodeToString(sum[:12]) + `"`, plain: data,
-		mediaType: mime.TypeByExtension(path.Ext(name))}
+		mediaType: cmp.Or(essentialTypes[path.Ext(name)], mime.TypeByExtension(path.Ext(name)))}
 	if f.mediaType == "" {
 		f.mediaType = "application/octet-stream"
 	}

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/contrailmq/contrail/broker/base/platform"
 )
 
 // Connections must not take the last file descriptors, because a log that cannot open its next segment stops for good. The kernel
@@ -48,42 +48,17 @@ func ceiling(limit int, a Audience) int {
 	return limit - reserve + int(a)*reserve/4
 }
 
-func descriptorLimit() int {
-	var l syscall.Rlimit
-	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l) != nil {
-		return 1 << 30
-	}
-	return int(min(l.Cur, 1<<30))
-}
-
 // freeMargin is how many descriptors must be free. Otherwise any one that is closed would seem to end the shortage.
 const freeMargin = 16
 
 // OutOfDescriptors reports whether clients are being turned away, or will be after a few more connections.
-func OutOfDescriptors() bool { return fewFreeBelow(ceiling(descriptorLimit(), Clients)) }
-
-// fewFreeBelow reports whether fewer than freeMargin descriptors below end are free. It holds at most two at a time.
-func fewFreeBelow(end int) bool {
-	first, err := unix.Open("/", unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE)
-	}
-	defer unix.Close(first)
-	last := first
-	for range freeMargin - 1 {
-		if last, err = unix.FcntlInt(uintptr(first), unix.F_DUPFD_CLOEXEC, last+1); err != nil {
-			return true
-		}
-		_ = unix.Close(last)
-	}
-	return last >= end
-}
+func OutOfDescriptors() bool { return fewFreeBelow(ceiling(platform.DescriptorLimit(), Clients)) }
 
 // Reserving returns a listener that closes the connections which would take a reserved descriptor, so that their clients try another
 // node at once. Accept then returns ErrNoDescriptors. isNode, which may be nil, recognizes the other nodes; it is called only
 // if the result depends on it.
 func Reserving(l net.Listener, a Audience, isNode func(netip.Addr) bool) net.Listener {
-	return &reserving{Listener: l, audience: a, isNode: isNode, limit: descriptorLimit}
+	return &reserving{Listener: l, audience: a, isNode: isNode, limit: platform.DescriptorLimit}
 }
 
 type reserving struct {

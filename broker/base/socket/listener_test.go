@@ -6,6 +6,8 @@ import (
 	"net"
 	"runtime"
 	"testing"
+
+	"github.com/contrailmq/contrail/broker/base/platform"
 )
 
 func TestCeilingsLeaveDescriptorsForFiles(t *testing.T) {
@@ -17,7 +19,7 @@ func TestCeilingsLeaveDescriptorsForFiles(t *testing.T) {
 }
 
 func TestFreeDescriptorsAreCounted(t *testing.T) {
-	if !fewFreeBelow(freeMargin) || fewFreeBelow(ceiling(descriptorLimit(), Clients)) {
+	if !fewFreeBelow(freeMargin) || fewFreeBelow(ceiling(platform.DescriptorLimit(), Clients)) {
 		t.Error("the standard streams take three of the first descriptors, and this test leaves most others free")
 	}
 }

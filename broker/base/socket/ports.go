@@ -1,10 +1,11 @@
 package socket
 
 import (
-	"errors"
 	"net"
 	"sync/atomic"
 	"syscall"
+
+	"github.com/contrailmq/contrail/broker/base/platform"
 )
 
 // lackedAddress is set after a dial has found no local address. Ports belong to the whole process, and so does this.
@@ -12,7 +13,7 @@ var lackedAddress atomic.Bool
 
 // NoteDial records the result of an outgoing connection for OutOfPorts.
 func NoteDial(err error) {
-	if errors.Is(err, syscall.EADDRNOTAVAIL) {
+	if platform.Is(err, syscall.EADDRNOTAVAIL) {
 		lackedAddress.Store(true)
 	}
 }
@@ -28,5 +29,5 @@ func OutOfPorts() bool {
 		l.Close()
 		lackedAddress.Store(false)
 	}
-	return errors.Is(err, syscall.EADDRINUSE)
+	return platform.Is(err, syscall.EADDRINUSE)
 }

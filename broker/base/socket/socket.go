@@ -9,10 +9,11 @@ import (
 	"syscall"
 )
 
-// Wrap returns c with a cheaper Read method. Connections other than *net.TCPConn are returned unchanged.
+// Wrap returns c with a cheaper Read method. Connections other than *net.TCPConn are returned unchanged, and on
+// Windows all are.
 func Wrap(c net.Conn) net.Conn {
 	tcp, ok := c.(*net.TCPConn)
-	if !ok {
+	if !ok || !hasRawCalls {
 		return c
 	}
 	raw, err := tcp.SyscallConn()

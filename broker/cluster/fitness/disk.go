@@ -6,10 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"sync/atomic"
+	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 )
@@ -80,14 +80,14 @@ func (k knownDirs) lost(dir string) bool {
 
 // unwritable reports whether a file's disk has failed. It writes nothing, and can detect the failure before a send does.
 func unwritable(file string) bool {
-	fd, err := unix.Open(file, unix.O_WRONLY|unix.O_CLOEXEC, 0)
+	f, err := platform.OpenFile(file, os.O_WRONLY, 0)
 	if err == nil {
-		_ = unix.Close(fd)
+		_ = f.Close()
 	}
-	return errors.Is(err, unix.EROFS) || errors.Is(err, unix.EIO)
+	return platform.Is(err, syscall.EROFS, syscall.EIO)
 }
 
 func outOfInodes(dir string) bool {
-	var st unix.Statfs_t
-	return unix.Statfs(dir, &st) == nil && st.Files > 0 && st.Ffree < minInodes && st.Bavail >= minBlocks
+	d, err := platform.DiskOf(dir)
+	return err == nil && d.Inodes > 0 && d.FreeInodes < minInodes && d.Available >= minBlocks
 }

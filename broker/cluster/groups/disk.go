@@ -1,11 +1,9 @@
 package groups
 
 import (
-	"cmp"
-	"os"
 	"slices"
-	"syscall"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -24,19 +22,13 @@ func (s *Set) ReservedDisk() vfs.FS { return s.Reserve().FS(vfs.OS{}) }
 
 // SameFileSystem reports whether those of the directories that exist are on one file system.
 func SameFileSystem(dirs ...string) bool {
-	var first *syscall.Stat_t
+	volumes := map[uint64]bool{}
 	for _, dir := range dirs {
-		info, err := os.Stat(dir)
-		if err != nil {
-			continue
-		}
-		stat := info.Sys().(*syscall.Stat_t)
-		first = cmp.Or(first, stat)
-		if stat.Dev != first.Dev {
-			return false
+		if v, err := platform.Volume(dir); err == nil {
+			volumes[v] = true
 		}
 	}
-	return true
+	return len(volumes) <= 1
 }
 
 // DiskSpace describes the logs' file system, in bytes. The zero value means unknown.

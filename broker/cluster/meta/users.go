@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/cluster/peer"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -211,7 +212,12 @@ func (u *Users) initialSecret() (secret, generatedFile string, err error) {
 		return secret, "", err
 	}
 	secret = rand.Text()
-	return secret, path, os.WriteFile(path, []byte(secret+"\n"), 0o600)
+	f, err := platform.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return secret, path, err
+	}
+	_, err = f.WriteString(secret + "\n")
+	return secret, path, errors.Join(err, f.Close())
 }
 
 // AdminSecretIsStale reports whether the initial super user's file holds a secret that this user does not have. It ignores a

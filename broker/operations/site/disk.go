@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -25,7 +26,7 @@ type Disk interface {
 // osDisk is the operating system's Disk.
 type osDisk struct{ vfs.OS }
 
-func (osDisk) RemoveAll(name string) error { return os.RemoveAll(name) }
+func (osDisk) RemoveAll(name string) error { return platform.RemoveAll(name) }
 
 func (osDisk) Size(name string) (int64, error) {
 	info, err := os.Stat(name)
@@ -41,7 +42,7 @@ func (osDisk) Glob(dir, pattern string) []string {
 }
 
 func (osDisk) Save(name string, fill func(io.Writer) error) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := platform.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"net"
 	"syscall"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/base/sniff"
 	sockets "github.com/contrailmq/contrail/broker/base/socket"
 )
@@ -40,7 +41,7 @@ func (t *Transport) dial(ctx context.Context, addr string) (conn, socket net.Con
 	}
 	socket.Close()
 	switch {
-	case !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET):
+	case !errors.Is(err, io.EOF) && !platform.Is(err, syscall.ECONNRESET):
 		return nil, nil, fmt.Errorf("TLS: %w", err)
 	case !t.opts.AllowPlaintext:
 		return nil, nil, errPeerHasNoTLS

@@ -10,7 +10,7 @@ import (
 	"net"
 	"time"
 
-	"golang.org/x/sys/unix"
+	sockets "github.com/contrailmq/contrail/broker/base/socket"
 )
 
 const (
@@ -27,9 +27,7 @@ func limitUnsent(conn net.Conn) {
 		return
 	}
 	if raw, err := tc.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { // best effort; old kernels do not support the option
-			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsentBytes)
-		})
+		_ = raw.Control(func(fd uintptr) { sockets.LimitUnsent(fd, unsentBytes) }) // it fails only after Close
 	}
 }
 

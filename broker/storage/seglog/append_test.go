@@ -1,9 +1,8 @@
 package seglog
 
 import (
+	"syscall"
 	"testing"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -34,7 +33,7 @@ func fullDisk(fs vfs.FS, full *int) hookedFS {
 		}
 		*full--
 		n, _ := f.WriteAt(b[:len(b)/2], off)
-		return n, unix.ENOSPC
+		return n, syscall.ENOSPC
 	}}
 }
 

@@ -1,11 +1,11 @@
 package seglog
 
 import (
-	"errors"
 	"fmt"
 	"sync"
 	"syscall"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -50,7 +50,7 @@ func (l *Log) ReadSpans(p []byte, spans []Span) (n int, err error) {
 		into = window[:length]
 	}
 	_, err = vfs.ReadLikelyCached(s.file(), into, offsets[0])
-	if length > size && errors.Is(err, syscall.EIO) { // the bad sector may lie in a gap
+	if length > size && platform.Is(err, syscall.EIO) { // the bad sector may lie in a gap
 		return l.ReadSpans(p, spans[:1])
 	}
 	if err != nil {

@@ -278,7 +278,7 @@ func (m *Mem) Names(dir string) []string {
 	defer m.mu.Unlock()
 	var names []string
 	for _, n := range sortedNames(m.mu.names) {
-		if strings.HasPrefix(n, filepath.Clean(dir)+"/") {
+		if strings.HasPrefix(n, filepath.Clean(dir)+string(filepath.Separator)) {
 			names = append(names, n)
 		}
 	}

@@ -1,17 +1,19 @@
 package vfs
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"os"
 	"sort"
+	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/contrailmq/contrail/broker/base/platform"
 )
 
 // IsNoSpace reports whether err means that the disk is full or a quota is exceeded.
 func IsNoSpace(err error) bool {
-	return errors.Is(err, ErrNoSpace) || errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
+	return errors.Is(err, ErrNoSpace) || platform.Is(err, syscall.ENOSPC, syscall.EDQUOT)
 }
 
 // OS is the operating system's file system.
@@ -51,9 +53,9 @@ func (OS) Open(name string) (File, error) { return openOS(name, os.O_RDWR) }
 func (OS) OpenRead(name string) (File, error) { return openOS(name, os.O_RDONLY) }
 
 func openOS(name string, flag int) (File, error) {
-	f, err := os.OpenFile(name, flag|noAccessTime, 0o640)
-	if noAccessTime != 0 && errors.Is(err, unix.EPERM) { // only the file's owner may use O_NOATIME
-		f, err = os.OpenFile(name, flag, 0o640)
+	f, err := platform.OpenFile(name, flag|noAccessTime, 0o640)
+	if noAccessTime != 0 && platform.Is(err, syscall.EPERM) { // only the file's owner may use O_NOATIME
+		f, err = platform.OpenFile(name, flag, 0o640)
 	}
 	if err != nil {
 		return nil, err
@@ -62,17 +64,17 @@ func openOS(name string, flag int) (File, error) {
 }
 
 // Remove implements FS.
-func (OS) Remove(name string) error { return os.Remove(name) }
+func (OS) Remove(name string) error { return platform.Remove(name) }
 
 // Rename implements FS.
-func (OS) Rename(from, to string) error { return os.Rename(from, to) }
+func (OS) Rename(from, to string) error { return platform.Rename(from, to) }
 
 // MkdirAll implements FS.
 func (OS) MkdirAll(dir string) error { return os.MkdirAll(dir, 0o750) }
 
 // List implements FS.
 func (OS) List(dir string) ([]string, error) {
-	entries, err := os.ReadDir(dir)
+	entries, err := platform.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -85,23 +87,16 @@ func (OS) List(dir string) ([]string, error) {
 }
 
 // SyncDir implements FS.
-func (OS) SyncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return f.Sync()
-}
+func (OS) SyncDir(dir string) error { return platform.SyncDir(dir) }
 
 // Usage implements FS.
 func (OS) Usage(dir string) (total, free int64, err error) {
-	var st unix.Statfs_t
-	if err := unix.Statfs(dir, &st); err != nil {
+	d, err := platform.DiskOf(dir)
+	if err != nil {
 		return 0, 0, err
 	}
-	total, free = usable(st.Blocks, st.Bfree, st.Bavail)
-	return total * int64(st.Bsize), free * int64(st.Bsize), nil
+	total, free = usable(d.Blocks, d.Free, d.Available)
+	return total * d.BlockBytes, free * d.BlockBytes, nil
 }
 
 // usable returns the total and free block counts, excluding blocks reserved for the superuser, as
@@ -112,16 +107,13 @@ func usable(blocks, free, available uint64) (total, left int64) {
 
 // Lock implements FS.
 func (OS) Lock(name string) (io.Closer, error) {
-	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o640)
+	f, err := platform.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o640)
 	if err != nil {
 		return nil, err
 	}
-	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if locked, err := platform.TryLock(f); !locked {
 		f.Close()
-		if errors.Is(err, unix.EWOULDBLOCK) {
-			return nil, ErrLocked
-		}
-		return nil, err
+		return nil, cmp.Or(err, ErrLocked)
 	}
 	return f, nil
 }

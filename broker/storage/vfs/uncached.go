@@ -1,10 +1,10 @@
 package vfs
 
 import (
-	"errors"
 	"sync/atomic"
+	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/contrailmq/contrail/broker/base/platform"
 )
 
 // UncachedWriter appends data that will not be read soon, and lets the kernel drop it from the page cache after
@@ -43,7 +43,7 @@ func (u *UncachedWriter) WriteAll(f File, pieces [][]byte, off int64) error {
 	}
 	u.saveLastBlock(o, pieces, off)
 	err := o.writeAll(pieces, off, rwfDontCache)
-	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOSYS) {
+	if platform.Is(err, syscall.EOPNOTSUPP, syscall.EINVAL, syscall.ENOSYS) {
 		dontCacheUnsupported.Store(true)
 		err = o.writeAll(pieces, off, 0)
 	}

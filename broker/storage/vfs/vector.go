@@ -1,11 +1,11 @@
 package vfs
 
 import (
-	"errors"
 	"io"
 	"slices"
+	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/contrailmq/contrail/broker/base/platform"
 )
 
 // WriteAll writes pieces consecutively at offset off. For OS files it uses a vectored write, which
@@ -26,7 +26,7 @@ func (f osFile) writeAll(pieces [][]byte, off int64, flags int) error {
 			continue
 		}
 		n, err := f.writeSome(left, off, flags)
-		if errors.Is(err, unix.EINTR) {
+		if platform.Is(err, syscall.EINTR) {
 			continue
 		}
 		if err != nil {

@@ -5,7 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
+
+	"github.com/contrailmq/contrail/broker/base/platform"
 )
 
 // chownToDirOwner makes the owner of dir the owner of everything in it, so that a node that does not run as root can
@@ -15,8 +16,8 @@ func chownToDirOwner(dir string) error {
 	if err != nil {
 		return err
 	}
-	stat, ok := info.Sys().(*syscall.Stat_t)
-	if !ok || os.Geteuid() != 0 || stat.Uid == 0 {
+	user, group, ok := platform.Owner(info)
+	if !ok || os.Geteuid() != 0 || user == 0 {
 		return nil
 	}
 	return filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
@@ -26,6 +27,6 @@ func chownToDirOwner(dir string) error {
 		if entry.IsDir() && name != dir && slices.Contains(volumeFiles, entry.Name()) { // snapshots are read-only
 			return fs.SkipDir
 		}
-		return os.Lchown(name, int(stat.Uid), int(stat.Gid))
+		return os.Lchown(name, user, group)
 	})
 }

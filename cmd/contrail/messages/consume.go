@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
@@ -52,7 +53,7 @@ func (c *Consume) Run(ctx context.Context) error {
 	} else {
 		err = c.browse(ctx, p, from, f)
 	}
-	if errors.Is(err, syscall.EPIPE) { // the reader closed the pipe, as "| head" does
+	if platform.Is(err, syscall.EPIPE) { // the reader closed the pipe, as "| head" does
 		return nil
 	}
 	return err

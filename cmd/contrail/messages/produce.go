@@ -91,7 +91,7 @@ func (p *Produce) lines(ctx context.Context) error {
 	interactive := terminal.Is(p.In)
 	p.progress = terminal.Is(p.Err) && !terminal.Is(p.Out)
 	if interactive {
-		fmt.Fprintln(p.Err, "Each line is sent as a message. Press Ctrl-D to finish.")
+		fmt.Fprintln(p.Err, "Each line is sent as a message. Press "+terminal.EndOfInput+" to finish.")
 	}
 	ended, stop := context.WithCancel(ctx)
 	defer stop()
@@ -149,7 +149,7 @@ func (p *Produce) finish(producer *client.Producer) {
 	for producer.AwaitNext() {
 	}
 	if p.progress {
-		fmt.Fprint(p.Err, "\r\x1b[K")
+		fmt.Fprint(p.Err, terminal.EraseLine())
 	}
 	done := format.Plural(p.sent-p.failed-p.duplicates, "message") + " stored"
 	if p.duplicates > 0 {

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -120,11 +119,22 @@ func checkFiles(c *config.Config) error {
 		}
 		err = errors.Join(err, refused)
 	}
-	if info, failed := os.Stat(c.Dir); errors.Is(failed, syscall.ENOTDIR) || failed == nil && !info.IsDir() {
+	if blockedByFile(c.Dir) {
 		err = errors.Join(err, fmt.Errorf("dir: %s is not a directory", c.Dir))
 	}
 	_, refused := c.Alerts.OpenReceivers(c.Cluster, c.ConsoleURL(), nil)
 	return errors.Join(err, refused)
+}
+
+// blockedByFile reports whether dir, or the nearest of its parents that exists, is not a directory. ENOTDIR cannot tell, because
+// Windows also returns it for a missing parent.
+func blockedByFile(dir string) bool {
+	info, err := os.Stat(dir)
+	if err == nil {
+		return !info.IsDir()
+	}
+	parent := filepath.Dir(dir)
+	return parent != dir && blockedByFile(parent)
 }
 
 // describeNode returns a list of phrases that describe a node with these settings.

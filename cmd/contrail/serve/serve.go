@@ -3,6 +3,7 @@ package serve
 import (
 	"os"
 	"os/signal"
+	"runtime"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -30,6 +31,9 @@ func Command() *cobra.Command {
 			node.Version, node.Revision = cli.Version, cli.Revision
 			c.ApplyNodeEntry()
 			redirectLibraryLogs(c.Logging)
+			if runtime.GOOS == "windows" {
+				c.Logging.Logger(os.Stderr).Warn("on Windows, Contrail is for development and tests, not for production; use Linux for that")
+			}
 			signal.Reset(syscall.SIGTERM) // it must not cancel the context, as it does for the other commands
 			terms := make(chan os.Signal, 2)
 			signal.Notify(terms, syscall.SIGTERM)

@@ -20,7 +20,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -135,7 +134,11 @@ func Kill(t testing.TB, e *engine.Engine) {
 	if pid == 0 { // kill(0) would signal the test's whole process group
 		t.Fatal("the engine exited before it could be killed")
 	}
-	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+	process, err := os.FindProcess(pid)
+	if err == nil {
+		err = process.Kill()
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	for e.Pid() == pid {

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/format"
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -86,5 +87,5 @@ func writeFile(name string, write func(io.Writer) error) error {
 	if err := errors.Join(write(f), f.Close()); err != nil {
 		return err
 	}
-	return os.Rename(f.Name(), name)
+	return platform.Rename(f.Name(), name)
 }

@@ -49,5 +49,5 @@ func showProgress(screen io.Writer, locale catalog.Locale, p *api.JobProgress) {
 	default:
 		text = findings.Reports.Text(locale, "job-progress", catalog.Values("percent", int(100*float64(p.Done)/float64(p.Total))))
 	}
-	fmt.Fprint(screen, "\r\x1b[K", text)
+	fmt.Fprint(screen, terminal.EraseLine(), text)
 }

@@ -29,7 +29,7 @@ func (c *Config) ExpandPaths() {
 // expandHome replaces a leading ~ with the home directory. Earlier releases treated it as a directory literally named
 // ~, so if the unexpanded path exists, it is returned unchanged: it may hold the node's data.
 func expandHome(path string) string {
-	if path != "~" && !strings.HasPrefix(path, "~/") {
+	if path != "~" && !strings.HasPrefix(filepath.ToSlash(path), "~/") {
 		return path
 	}
 	if _, err := os.Stat(path); err == nil {

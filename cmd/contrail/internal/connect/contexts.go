@@ -3,6 +3,7 @@ package connect
 import (
 	"bytes"
 	"cmp"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/contrailmq/contrail/broker/base/platform"
 )
 
 // contextFile holds a user's contexts.
@@ -32,8 +35,7 @@ func loadContexts() (f contextFile, err error) {
 	if dir, err := os.UserConfigDir(); f.path == "" && err == nil {
 		f.path = filepath.Join(dir, "contrail", "contexts.yaml")
 	}
-	info, err := os.Stat(f.path)
-	if err != nil { // also if the directory is another user's, as under sudo or in a container
+	if _, err := os.Stat(f.path); err != nil { // also if the directory is another user's, as under sudo or in a container
 		return f, nil
 	}
 	b, err := os.ReadFile(f.path)
@@ -46,9 +48,10 @@ func loadContexts() (f contextFile, err error) {
 		// The decoder's text can quote a secret.
 		return f, fmt.Errorf("%s is not a valid file of contexts; correct %s", f.path, cmp.Or(yamlLine.FindString(err.Error()), "it"))
 	}
+	exposure := platform.Exposure(f.path)
 	for name, s := range f.Contexts {
-		if (s.Secret != "" || s.Token != "") && info.Mode().Perm()&0o077 != 0 {
-			return f, fmt.Errorf("%s holds the secret of context %s, but has the mode %04o; run chmod 600 on it", f.path, name, info.Mode().Perm())
+		if (s.Secret != "" || s.Token != "") && exposure != "" {
+			return f, fmt.Errorf("%s holds the secret of context %s, but %s", f.path, name, exposure)
 		}
 	}
 	return f, nil
@@ -103,7 +106,7 @@ func editContexts(edit func(*contextFile) error) error {
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o700); err != nil {
 		return err
 	}
-	tmp, err := os.CreateTemp(filepath.Dir(f.path), ".contexts-") // with the mode 0600
+	tmp, err := platform.OpenFile(filepath.Join(filepath.Dir(f.path), ".contexts-"+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -112,5 +115,5 @@ func editContexts(edit func(*contextFile) error) error {
 	if err := errors.Join(err, tmp.Sync(), tmp.Close()); err != nil {
 		return err
 	}
-	return os.Rename(tmp.Name(), f.path)
+	return platform.Rename(tmp.Name(), f.path)
 }

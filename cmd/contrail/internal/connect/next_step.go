@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
@@ -90,4 +91,4 @@ func mentionsAddress(err error, addresses string) bool {
 	return false
 }
 
-func isClosed(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) }
+func isClosed(err error) bool { return errors.Is(err, io.EOF) || platform.Is(err, syscall.ECONNRESET) }

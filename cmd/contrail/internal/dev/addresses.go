@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"strconv"
+	"time"
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
@@ -23,7 +25,7 @@ func freeAddresses(usual bool) (a addresses, err error) {
 	// The console avoids its usual port, 8080, which the developer's own application most likely needs.
 	ports := map[*string]int{&a.nameServer: 9876, &a.broker: 10911, &a.grpc: 8081, &a.console: 18080, &a.otlp: 4318}
 	for addr, port := range ports {
-		if !usual {
+		if !usual || wouldShadow(port) {
 			port = 0
 		}
 		l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
@@ -37,6 +39,19 @@ func freeAddresses(usual bool) (a addresses, err error) {
 		*addr = l.Addr().String()
 	}
 	return a, nil
+}
+
+// wouldShadow reports whether another program accepts connections on a port of loopback. Unlike Linux, macOS and Windows let a
+// node listen there if that program listens on all addresses, as Docker does, and the node would take over its local clients.
+func wouldShadow(port int) bool {
+	if runtime.GOOS == "linux" {
+		return false
+	}
+	c, err := net.DialTimeout("tcp", "127.0.0.1:"+strconv.Itoa(port), 100*time.Millisecond)
+	if err == nil {
+		c.Close()
+	}
+	return err == nil
 }
 
 // A variable is one entry of a command's environment. An empty value removes it.
@@ -89,7 +104,7 @@ func printAddresses(w io.Writer, a addresses) {
 	line(a.grpc, "Java, gRPC", `ClientConfiguration.newBuilder().setEndpoints("%s").build()`)
 	line(a.nameServer, "Go", `producer.WithNameServer([]string{"%s"})`)
 	line(a.grpc, "Go, gRPC", `&golang.Config{Endpoint: "%s", Credentials: &credentials.SessionCredentials{}}`)
-	line(a.otlp, "OpenTelemetry", "export OTEL_EXPORTER_OTLP_ENDPOINT=http://%s")
-	line(a.console, "Commands", "export CONTRAIL_SERVER=http://%s")
+	line(a.otlp, "OpenTelemetry", fmt.Sprintf(setVariable, "OTEL_EXPORTER_OTLP_ENDPOINT", "http://%s"))
+	line(a.console, "Commands", fmt.Sprintf(setVariable, "CONTRAIL_SERVER", "http://%s"))
 	fmt.Fprint(w, "\nTopics and groups appear on their first use. Ctrl-C stops the node and deletes its messages.\n")
 }

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/node"
 )
@@ -42,7 +43,7 @@ func startNode(ctx context.Context, o *Options, dir string) (*running, error) {
 			return nil, err
 		}
 		n, err := start(ctx, c)
-		if !errors.Is(err, syscall.EADDRINUSE) || attempt == maxStarts {
+		if !platform.Is(err, syscall.EADDRINUSE) || attempt == maxStarts {
 			return n, err
 		}
 	}

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -29,23 +31,25 @@ func newScratch() (*scratch, error) {
 	removeAbandoned()
 	path, err := os.MkdirTemp("", scratchPrefix)
 	if err != nil {
-		return nil, fmt.Errorf("cannot create a temporary directory; set TMPDIR to another place: %w", err)
+		return nil, fmt.Errorf("cannot create a temporary directory; set %s to another place: %w", tempVariable, err)
 	}
 	lock, err := vfs.OS{}.Lock(filepath.Join(path, ownerFile))
 	if err != nil {
-		return nil, errors.Join(err, os.RemoveAll(path))
+		return nil, errors.Join(err, platform.RemoveAll(path))
 	}
 	return &scratch{path, lock}, nil
 }
 
-func (s *scratch) remove() error { return errors.Join(os.RemoveAll(s.path), s.lock.Close()) }
+// remove unlocks the directory first, because Windows may not delete a directory with an open file.
+func (s *scratch) remove() error { return errors.Join(s.lock.Close(), platform.RemoveAll(s.path)) }
 
 func removeAbandoned() {
-	owners, _ := filepath.Glob(filepath.Join(os.TempDir(), scratchPrefix+"[0-9]*", ownerFile)) // the pattern is valid
-	for _, owner := range owners {
+	owners, _ := fs.Glob(os.DirFS(os.TempDir()), scratchPrefix+"[0-9]*/"+ownerFile) // the pattern is valid
+	for _, name := range owners {
+		owner := filepath.Join(os.TempDir(), name)
 		dir, errDir := os.Lstat(filepath.Dir(owner))
 		file, errFile := os.Lstat(owner)
-		isOurs := errDir == nil && errFile == nil && dir.IsDir() && file.Mode().IsRegular() && ownedByUser(dir)
+		isOurs := errDir == nil && errFile == nil && dir.IsDir() && file.Mode().IsRegular() && platform.OwnedByUser(filepath.Dir(owner))
 		if !isOurs || time.Since(file.ModTime()) < minAbandonedAge {
 			continue
 		}

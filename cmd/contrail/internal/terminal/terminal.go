@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"unicode"
 	"unicode/utf8"
-
-	"golang.org/x/sys/unix"
 )
 
 // Is reports whether a reader or writer is a terminal.
@@ -17,20 +15,13 @@ func Is(stream any) bool {
 	case *escaper:
 		return true
 	case *os.File:
-		_, err := unix.IoctlGetTermios(int(s.Fd()), getTermios)
-		return err == nil
+		return isTerminal(s)
 	}
 	return false
 }
 
 // Columns returns the width of the terminal that is standard output, or 0 if it is unknown.
-func Columns() int {
-	size, err := unix.IoctlGetWinsize(unix.Stdout, unix.TIOCGWINSZ)
-	if err != nil {
-		return 0
-	}
-	return int(size.Col)
-}
+func Columns() int { return columns(os.Stdout) }
 
 // Guard returns a writer that escapes control characters if w is a terminal, and otherwise w itself.
 func Guard(w io.Writer) io.Writer {

@@ -1,0 +1,8 @@
+// Package platform hides the differences between Linux, macOS and Windows in error numbers, files and disks.
+//
+// Its functions give Windows the behavior that the other packages expect from Unix. A file that OpenFile has opened can be
+// renamed, replaced and removed, and its name is free at once. A mode that excludes others becomes an access control list.
+// One difference remains: Windows cannot rename a directory while a file in it is open.
+//
+// Calls that only make Linux faster stay beside the code that they speed up. The package has no goroutines.
+package platform
