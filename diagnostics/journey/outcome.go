@@ -11,6 +11,9 @@ type Expectation struct {
 	Group      string
 	Topic, Tag string        // if not empty, they select among the key's messages
 	State      verdict.State // verdict.Consumed or verdict.Dead
+	// BroadcastFinished reports whether the group's consumers are done with a message that was broadcast. They never acknowledge
+	// it, so its verdict cannot tell. It is called only for such messages.
+	BroadcastFinished func(*verdict.Location) bool
 }
 
 // Progress is the state of an Expectation.
@@ -51,9 +54,9 @@ func (x *Expectation) Check(stops []Stop) (Progress, *Stop, *verdict.Verdict) {
 			if v != nil || unrelated.verdict == nil {
 				unrelated = found{s, v}
 			}
-		case v.State == x.State:
+		case x.stateOf(v) == x.State:
 			wanted = found{s, v}
-		case slices.Contains(final, v.State):
+		case slices.Contains(final, x.stateOf(v)):
 			other = found{s, v}
 		default:
 			unfinished = found{s, v}
@@ -72,6 +75,14 @@ func (x *Expectation) Check(stops []Stop) (Progress, *Stop, *verdict.Verdict) {
 		return Missed, other.stop, other.verdict
 	}
 	return Open, unrelated.stop, unrelated.verdict
+}
+
+// stateOf returns the state of a verdict, in which a finished broadcast counts as consumed.
+func (x *Expectation) stateOf(v *verdict.Verdict) verdict.State {
+	if v.WasBroadcast() && x.BroadcastFinished(&v.Where) {
+		return verdict.Consumed
+	}
+	return v.State
 }
 
 // Concerns reports whether a stop is a message that the group may have to finish.

@@ -5,7 +5,25 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
+
+func TestABroadcastCountsOnceItsConsumersHaveFinished(t *testing.T) {
+	var stops []Stop
+	for offset := range int64(2) {
+		stops = append(stops, Stop{Kind: Sent, Judged: true, Verdicts: []verdict.Verdict{{Group: "prices", State: verdict.Unknown,
+			Because: fate.Broadcast, Where: verdict.Location{QueueOffset: offset}}}})
+	}
+	for finished, want := range [][2]Progress{{Open, Open}, {Open, Open}, {Met, Missed}} {
+		for i, outcome := range []verdict.State{verdict.Consumed, verdict.Dead} {
+			x := Expectation{Group: "prices", State: outcome,
+				BroadcastFinished: func(at *verdict.Location) bool { return at.QueueOffset < int64(finished) }}
+			if got, _, _ := x.Check(stops); got != want[i] {
+				t.Errorf("with %d of 2 finished, expecting %s: %d, want %d", finished, outcome, got, want[i])
+			}
+		}
+	}
+}
 
 func TestExpectations(t *testing.T) {
 	// Each word is the state of one of the key's messages in the group.

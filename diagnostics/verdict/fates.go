@@ -181,6 +181,9 @@ func (f *facts) describeAdvance(x *fate.Fate) {
 	}
 }
 
+// WasBroadcast reports whether the state is unknown only because the consumers that received the message acknowledge nothing.
+func (v *Verdict) WasBroadcast() bool { return v.State == Unknown && v.Because == fate.Broadcast }
+
 // undetermined returns the claim for a fate that is unknown even if the evidence is complete.
 func (f *facts) undetermined(x *fate.Fate) claim {
 	c := claim{state: Unknown, because: fact(x.Reason, 0)}

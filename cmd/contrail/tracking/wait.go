@@ -20,6 +20,7 @@ const lookupMargin = 30 * time.Second
 func WaitCommand() *cobra.Command {
 	var c cli.ConsoleClient
 	var group, field, outcome, topic, tag, timeout, from string
+	var expected bool
 	x := &cobra.Command{
 		Use: "wait KEY", Args: cli.ArgsFromUse,
 		Short: "Wait until a consumer group has consumed or dead-lettered the messages with a key or a business ID",
@@ -36,12 +37,19 @@ func WaitCommand() *cobra.Command {
 			if field != "" {
 				q.Set("field", field)
 			}
+			if expected {
+				q.Set("expected", "1")
+			}
 			if err := cli.SetRange(q, from, ""); err != nil {
 				return err
 			}
 			var o api.KeyOutcome
 			return c.Call(cmd, "/api/v1/keys/"+url.PathEscape(args[0])+"/wait", q, &o, func(w io.Writer) {
-				fmt.Fprintf(w, "%s: %s\n", o.Verdict.Group, cli.OneLine(o.Verdict.Text))
+				text := o.Verdict.Text
+				if o.Verdict.WasBroadcast() {
+					text = "Received in broadcasting mode, in which consumers do not report whether they succeeded."
+				}
+				fmt.Fprintf(w, "%s: %s\n", o.Verdict.Group, cli.OneLine(text))
 				if o.Field != "" {
 					fmt.Fprintf(w, "Found by the business ID in %s.\n", cli.OneLine(o.Field))
 				}
@@ -52,6 +60,7 @@ func WaitCommand() *cobra.Command {
 	f := x.Flags()
 	f.StringVar(&group, "group", "", "the consumer group (required)")
 	f.StringVar(&outcome, "for", "consumed", "the outcome to wait for: consumed or dead-letter")
+	f.BoolVar(&expected, "expected", false, "the dead letter is part of the test, and does not fail a run of contrail dev --strict")
 	f.StringVar(&topic, "topic", "", "consider only the messages of this topic")
 	f.StringVar(&tag, "tag", "", "consider only the messages with this tag")
 	f.StringVar(&field, "field", "", cli.FieldUsage)

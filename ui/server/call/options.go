@@ -123,6 +123,9 @@ type Options struct {
 	// Served, if set, is called after each API response. route is the route's template, not the
 	// requested path.
 	Served func(began time.Time, method, route string, status int)
+
+	// ExpectDeadLetter, if set, learns that a test wants a group to dead-letter a topic's messages with a key, or the one with an ID.
+	ExpectDeadLetter func(group, topic, key, id string)
 }
 
 // TracePlaceholder stands for the trace ID in Options.TraceURL.

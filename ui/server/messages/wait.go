@@ -18,6 +18,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/consumption"
 )
 
 // Limits of the time for which a request waits for an outcome.
@@ -33,13 +34,14 @@ const (
 )
 
 type waitQuery struct {
-	Key     string       `path:"key" max:"@key" doc:"Message key or business ID."`
-	Group   string       `query:"group" doc:"The consumer group. Required."`
-	For     string       `query:"for" doc:"The outcome to wait for: consumed (the default) or dead-letter."`
-	Topic   string       `query:"topic" doc:"Consider only the messages of this topic."`
-	Tag     string       `query:"tag" doc:"Consider only the messages with this tag."`
-	Timeout string       `query:"timeout" doc:"How long to wait, such as 10s. Default: 30s. Maximum: 10m."`
-	From    call.Instant `query:"from" doc:"Consider only the messages that were stored since this time. Default: the whole trail."`
+	Key      string       `path:"key" max:"@key" doc:"Message key or business ID."`
+	Group    string       `query:"group" doc:"The consumer group. Required."`
+	For      string       `query:"for" doc:"The outcome to wait for: consumed (the default) or dead-letter."`
+	Topic    string       `query:"topic" doc:"Consider only the messages of this topic."`
+	Tag      string       `query:"tag" doc:"Consider only the messages with this tag."`
+	Timeout  string       `query:"timeout" doc:"How long to wait, such as 10s. Default: 30s. Maximum: 10m."`
+	From     call.Instant `query:"from" doc:"Consider only the messages that were stored since this time. Default: the whole trail."`
+	Expected call.Flag    `query:"expected" late:"true" doc:"Set to 1 if the dead letter is part of the test, so that it does not fail a run of contrail dev --strict. Other nodes ignore it."`
 	call.ByField
 }
 
@@ -52,6 +54,9 @@ func (in *waitQuery) parse() (journey.Expectation, time.Duration, error) {
 	x := journey.Expectation{Group: in.Group, Topic: in.Topic, Tag: in.Tag, State: outcomes[spelling]}
 	if x.State == "" {
 		return x, 0, call.BadParam("for", in.For, call.OneOf("consumed", "dead-letter"))
+	}
+	if bool(in.Expected) && x.State != verdict.Dead {
+		return x, 0, call.BadParam("for", in.For, "dead-letter, because only a dead letter can be marked as expected")
 	}
 	if x.Group == "" {
 		return x, 0, call.BadParam("group", "", "the name of a consumer group")
@@ -81,12 +86,14 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 	if err := c.Hold(c.Waits); err != nil {
 		return nil, err
 	}
-	began := time.Now()
+	began, broadcast := time.Now(), consumption.NewBroadcastProgress(c, in.Group)
+	expected.BroadcastFinished = func(at *verdict.Location) bool { return broadcast.Behind(at) == "" }
 	for pause := minWaitPause; ; pause = min(max(minWaitPause, time.Since(began)/20), maxWaitPause) {
 		j, err := in.lookUp(c, &expected)
 		if err != nil {
 			return nil, err
 		}
+		broadcast.Refresh()
 		progress, stop, v := expected.Check(j.Stops)
 		left := timeout - time.Since(began)
 		doubt := doubtAboutList(&j, began)
@@ -97,12 +104,18 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 					Detail: "the key may have further messages: " + doubt, Next: "set from to the start of the test"}
 			}
 		case progress == journey.Met:
+			if bool(in.Expected) && c.ExpectDeadLetter != nil {
+				c.ExpectDeadLetter(in.Group, stop.Topic, in.Key, stop.ID)
+			}
 			return &api.KeyOutcome{Key: in.Key, ID: stop.ID, Topic: stop.Topic, Field: stop.Field, Verdict: *v,
 				WaitedMicros: time.Since(began).Microseconds()}, nil
 		case progress == journey.Missed:
 			return nil, unmet("the key had another outcome", &expected, &j, stop, v)
 		case left <= 0:
 			p := unmet(fmt.Sprintf("the key had no outcome within %v", timeout), &expected, &j, stop, v)
+			if v != nil && v.WasBroadcast() {
+				p.Detail += fmt.Sprintf("; the consumer %s reports that it has not finished it", call.Clip(broadcast.Behind(&v.Where)))
+			}
 			if withIDs && !slices.ContainsFunc(j.Stops, expected.Concerns) && (stop == nil || stop.Kind != journey.Refused) {
 				explainUnseen(c, p, &expected, &j)
 			}

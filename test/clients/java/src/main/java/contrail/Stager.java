@@ -152,6 +152,9 @@ public final class Stager {
         c.setConsumeThreadMax(number("threads", 20));
         c.setMaxReconsumeTimes(number("retries", 16));
         c.setConsumeFromWhere("last".equals(settings.get("from")) ? ConsumeFromWhere.CONSUME_FROM_LAST_OFFSET : ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+        if (settings.containsKey("broadcast")) {
+            c.setMessageModel(c.getMessageModel().valueOf("BROADCASTING")); // the enum's package depends on the version
+        }
         c.subscribe(settings.get("topic"), text("tags", "*"));
         BlockingQueue<String> got = new LinkedBlockingQueue<>();
         Predicate<List<MessageExt>> process = all -> all.stream().allMatch(m -> process(m, got));

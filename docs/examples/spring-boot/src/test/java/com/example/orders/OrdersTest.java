@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 
-/** Run with {@code contrail dev --fast -- mvn test}. */
+/** Run with {@code contrail dev --fast --strict -- mvn test}. */
 @SpringBootTest
 class OrdersTest {
     @Autowired
@@ -36,7 +36,7 @@ class OrdersTest {
     @Test
     void aPaymentInAnUnknownCurrencyBecomesADeadLetter() throws Exception {
         orders.pay("order-3", "CHF");
-        await("order-3", "billing", "dead-letter");
+        await("order-3", "billing", "dead-letter&expected=1"); // any other dead letter fails a run with --strict
     }
 
     /** Returns once a consumer group has finished the messages of a key. Any other end fails the test with its explanation. */
