@@ -322,7 +322,7 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 		QueueID: p.req.QueueID, From: p.start, To: p.Next, Messages: r.Messages, Filtered: p.Filtered,
 		Skipped: p.Skipped, Bytes: len(r.Body), RequestedMicros: p.req.ReceivedMicros,
 		SentMicros:   time.Now().UnixMicro(),
-		WaitedMicros: r.WaitedMicros,
+		WaitedMicros: r.WaitedMicros, Pulled: r.Body,
 	})
 }
 

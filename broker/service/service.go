@@ -97,7 +97,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 		SegmentBytes: o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
 		RetentionBytes: o.RetentionBytes, LetterRetention: o.DeadLetterRetention, Retention: o.Retention,
 		Offloader: o.Offloader, LocalRetention: o.KeepLocal, Log: o.Log, Memory: s.Memory(),
-		Stored:     s.polls.stored,
+		Stored: s.polls.stored, Applied: o.Applied,
 		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,
 		Event: s.store.Event, OnUnreadDeleted: s.unread,
 		OnLiteRangeDeleted: s.Lite.Deleted, Sealed: o.Sealed, SupportsFormat: o.SupportsFormat,

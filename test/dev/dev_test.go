@@ -133,7 +133,7 @@ func TestTheReportNamesWhatWentUnread(t *testing.T) {
 		$contrail wait paid-0 --group billing
 		$contrail wait new-0 --group mailer
 		exit 7`, "--strict").finish(t, 7)
-	mustMatch(t, output, `1 +orders +payed-0 +\w.* billing; .* mailer\n`, `2 +ordres .* orders\n`, `rejected sends:\n +1\+ +orders +odd `)
+	mustMatch(t, output, `1 +orders +payed-0 +\w.* billing; .* mailer\n`, `2 +ordres .* orders\n`, `rejected sends:\n +1 +orders +odd `)
 	if strings.Contains(output[strings.Index(output, "no group received"):], "paid-0") {
 		t.Errorf("a message that one group has received is listed:\n%s", output)
 	}
@@ -142,7 +142,14 @@ func TestTheReportNamesWhatWentUnread(t *testing.T) {
 func TestACleanRunPassesAndIgnoresAnotherNodesSettings(t *testing.T) {
 	t.Parallel()
 	kept := t.TempDir()
-	r := newRun(t, `[ -z "${CONTRAIL_API_TOKEN:-}" ]; [ "$OTEL_BSP_SCHEDULE_DELAY" = 7 ]; [ "$ROCKETMQ_NAMESERVER" = "$NAMESRV_ADDR" ]`, "--strict")
+	r := newRun(t, `[ -z "${CONTRAIL_API_TOKEN:-}" ]; [ "$OTEL_BSP_SCHEDULE_DELAY" = 7 ]; [ "$ROCKETMQ_NAMESERVER" = "$NAMESRV_ADDR" ]
+		[ "$OTEL_EXPORTER_OTLP_LOGS_ENDPOINT" = "$OTEL_EXPORTER_OTLP_ENDPOINT/v1/logs" ]
+		[ -z "$(env | grep -e elsewhere -e 'PROTOCOL=grpc' -e OTEL_GO_X_OBSERVABILITY)" ]
+		$contrail produce orders hello; $contrail consume orders --group billing --count 1`, "--strict")
+	for _, name := range []string{"TRACES_ENDPOINT", "LOGS_ENDPOINT", "HEADERS", "TRACES_HEADERS", "LOGS_CLIENT_KEY"} {
+		r.Env = append(r.Env, "OTEL_EXPORTER_OTLP_"+name+"=elsewhere")
+	}
+	r.Env = append(r.Env, "OTEL_EXPORTER_OTLP_PROTOCOL=grpc", "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL=grpc")
 	r.Env = append(r.Env, "CONTRAIL_DIR="+kept, "CONTRAIL_API_TOKEN=x", "OTEL_BSP_SCHEDULE_DELAY=7", "ROCKETMQ_NAMESERVER=192.0.2.1:9876")
 	r.finish(t, 0)
 	if used, err := os.ReadDir(kept); err != nil || len(used) > 0 {

@@ -115,6 +115,13 @@ func (t *Tracker) Reached(now time.Time, s Source, change int) {
 	*k = state{open: max(0, k.open+change), contact: now}
 }
 
+// SawAny reports whether any source has ever been recorded. Old sources are forgotten only when another is recorded.
+func (t *Tracker) SawAny() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.sources) > 0
+}
+
 // A Report is a copy of a Tracker's state.
 type Report struct {
 	At       time.Time `json:"at"` // by the clock that the other times are from

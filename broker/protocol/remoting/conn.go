@@ -80,6 +80,7 @@ func (c *conn) classify(f *wire.Frame) {
 	case !f.FromContrail() || movesMessages:
 		c.peer = peerApplication
 		c.rpc.Stats().Clients.Add(1)
+		c.rpc.Stats().HadClients.Store(true)
 	}
 }
 

@@ -85,6 +85,7 @@ type Stats struct {
 	Frames, BytesIn, BytesOut, Writes, Stalled                atomic.Int64
 	// The Handler counts the open connections of applications, and their requests that it has passed to another node.
 	Clients, Forwarded atomic.Int64
+	HadClients         atomic.Bool // whether Clients has ever been above 0
 }
 
 // Full reports whether the server is at or just below its limit of connections.

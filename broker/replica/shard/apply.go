@@ -308,6 +308,9 @@ func (a *applier) message(at int, v message.View, o entry.Origin) error {
 	if a.digest != nil {
 		a.digest.AddMessage(v, o, a.topic.Name, a.keys.tag)
 	}
+	if a.s.opts.Applied != nil && !a.s.replaying() {
+		a.s.opts.Applied(v)
+	}
 	switch offset := v.QueueOffset(); {
 	case a.queue == nil:
 		err = a.s.lites.store(v, *row)

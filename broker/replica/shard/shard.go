@@ -26,6 +26,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/fork"
 	"github.com/contrailmq/contrail/broker/state/locks"
+	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/state/registry"
@@ -96,6 +97,8 @@ type Options struct {
 	Changes *Changes
 	// Stored is called when a queue that has waiters receives new messages.
 	Stored func(*queue.Queue)
+	// Applied, if set, is called for each new message, before consumers can see it. It must not block, or keep the message.
+	Applied func(message.View)
 	// StoredLite is called for each new message of a lite topic; it must not block.
 	StoredLite func(parent, name string)
 	// LiteTTL returns how long a topic's lite topics are kept after their last message, in

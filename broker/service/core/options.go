@@ -10,6 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/control"
+	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/priority"
 	"github.com/contrailmq/contrail/broker/state/txn"
 	"github.com/contrailmq/contrail/broker/storage/journal"
@@ -84,6 +85,7 @@ type Options struct {
 	// as the leader. It must not block, and may be called before Open returns.
 	OnLeaderChange func(shard.Status)
 
+	Applied func(message.View) // see shard.Options
 	// Delivered is called for each range of a queue that a pull or pop delivers. It must not block.
 	Delivered func(Delivery)
 	// Times is called with the times, in Unix µs, at which a log entry was formed, fsynced (0 if
@@ -121,4 +123,8 @@ type Delivery struct {
 	RequestedMicros int64
 	SentMicros      int64
 	WaitedMicros    int64
+
+	// These name the delivered messages, and are valid only during the call of Options.Delivered.
+	Pulled []byte  // of a pull, in their stored encoding
+	Popped []int64 // of a pop, by their offsets
 }

@@ -266,6 +266,7 @@ func (p *popOp) delivered(t *queuePlan, waited int64) {
 		Subscription: p.req.Expression, QueueID: t.lease.QueueID,
 		From: t.lease.From, To: t.lease.Next, Messages: len(t.lease.Offsets), Filtered: t.filtered, Skipped: t.skipped,
 		Bytes: t.bytes, RequestedMicros: p.req.ReceivedMicros, SentMicros: time.Now().UnixMicro(), WaitedMicros: waited,
+		Popped: t.lease.Offsets,
 	})
 }
 

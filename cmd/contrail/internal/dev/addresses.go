@@ -80,8 +80,19 @@ func (a addresses) environment() []variable {
 	if a.otlp == "" {
 		return all
 	}
+	const exporter = "OTEL_EXPORTER_OTLP_"
+	for _, signal := range []string{"", "TRACES_", "LOGS_"} {
+		all = append(all, variable{name: exporter + signal + "PROTOCOL", value: "http/protobuf"}) // the node accepts no gRPC
+		// These belong to another collector, and may hold its credentials.
+		for _, name := range []string{"HEADERS", "INSECURE", "CERTIFICATE", "CLIENT_CERTIFICATE", "CLIENT_KEY"} {
+			all = append(all, variable{name: exporter + signal + name})
+		}
+	}
 	return append(all,
-		variable{name: "OTEL_EXPORTER_OTLP_ENDPOINT", value: "http://" + a.otlp},
+		variable{name: exporter + "ENDPOINT", value: "http://" + a.otlp},
+		// An inherited endpoint for one signal would win over the common one.
+		variable{name: exporter + "TRACES_ENDPOINT", value: "http://" + a.otlp + "/v1/traces"},
+		variable{name: exporter + "LOGS_ENDPOINT", value: "http://" + a.otlp + "/v1/logs"},
 		// By default, an error would arrive up to five seconds after the test that waits for it.
 		variable{name: "OTEL_BSP_SCHEDULE_DELAY", value: "100", optional: true},
 		variable{name: "OTEL_BLRP_SCHEDULE_DELAY", value: "100", optional: true},

@@ -1,5 +1,8 @@
-// Package dev runs a temporary node for development and tests. It is the ordinary node with other settings, and this package learns
-// its state only through its API.
+// Package dev runs a temporary node for development and tests. It is the ordinary node with other settings, in this process.
+//
+// The report after a command does not depend on the trail, which may lag, be full or be off. A witness is told of each message
+// that the broker stores, delivers or rejects during the run, before the client is. The broker's goroutines call it, and a mutex
+// guards it. Only the errors of dead letters come from the trail.
 package dev
 
 import (
@@ -7,10 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"syscall"
 	"time"
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/node"
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
@@ -40,6 +45,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, dir.remove()) }()
+	ownMetrics := variable{name: node.SelfMetrics, value: os.Getenv(node.SelfMetrics)} // before the node sets it
 	n, err := startNode(ctx, &o, dir.path)
 	if err != nil {
 		return err
@@ -50,7 +56,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		return n.await(ctx)
 	}
 	fmt.Fprintf(o.Notes, "contrail: the name server is %s, and the console is %s\n", n.nameServer, n.consoleURL())
-	failure := runCommand(ctx, o.Command, n.environment())
+	failure := runCommand(ctx, o.Command, append(n.environment(), ownMetrics))
 	// On a terminal, Ctrl-C can end the command before this process has noticed the signal.
 	interrupted := ctx.Err() != nil || failure == ExitStatus(signalled+syscall.SIGINT)
 	if interrupted { // such a run has nothing to report

@@ -16,10 +16,11 @@ import (
 // A running node is in this process.
 type running struct {
 	addresses
-	hasTrail bool
-	cancel   context.CancelFunc
-	stopped  chan struct{}
-	err      error // set before stopped is closed
+	node.Handle
+	witness *witness // nil without a command
+	cancel  context.CancelFunc
+	stopped chan struct{}
+	err     error // set before stopped is closed
 }
 
 // maxStarts limits the attempts to start a node. Another process can take a free port before the node listens on it.
@@ -42,20 +43,28 @@ func startNode(ctx context.Context, o *Options, dir string) (*running, error) {
 		if err != nil {
 			return nil, err
 		}
-		n, err := start(ctx, c)
+		n, err := start(ctx, c, len(o.Command) > 0)
 		if !platform.Is(err, syscall.EADDRINUSE) || attempt == maxStarts {
 			return n, err
 		}
 	}
 }
 
-func start(ctx context.Context, c config.Config) (*running, error) {
+func start(ctx context.Context, c config.Config, witnessed bool) (*running, error) {
 	serving, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	n := &running{addresses: addressesOf(&c), hasTrail: c.Trail.Engine != config.TrailOff, cancel: cancel, stopped: make(chan struct{})}
+	n := &running{addresses: addressesOf(&c), cancel: cancel, stopped: make(chan struct{})}
+	var w node.Witness
+	if witnessed {
+		n.witness = newWitness()
+		w = n.witness
+	}
 	listening := make(chan struct{})
 	go func() {
 		defer close(n.stopped)
-		n.err = node.ServeAndTell(serving, c, func() { close(listening) })
+		n.err = node.ServeAndTell(serving, c, w, func(h node.Handle) {
+			n.Handle = h
+			close(listening)
+		})
 	}()
 	select {
 	case <-listening: // only now is it certain that the console's port is this node's

@@ -1,168 +1,178 @@
 package dev
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"maps"
-	"net/url"
+	"math/bits"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/journey"
-	"github.com/contrailmq/contrail/diagnostics/reconcile"
-	"github.com/contrailmq/contrail/tracing/trail"
-	"github.com/contrailmq/contrail/tracing/trail/fate"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
-// readUnreceived lists the messages that were due, and that the broker has handed to no consumer group.
-func readUnreceived(ctx context.Context, console *apiclient.Console, s *section) error {
-	var all api.Topics
-	if err := console.GetJSON(ctx, "/api/v1/topics", nil, &all); err != nil {
-		return err
-	}
-	for _, t := range all.Topics {
-		if t.System || strings.HasPrefix(t.Name, "%") || t.Messages == 0 {
-			continue
-		}
-		if len(t.Groups) == 0 {
-			s.add(t.Name, describeUnsubscribed(t.Name, all.Topics), t.Messages, "")
-			continue
-		}
-		if strings.EqualFold(t.Attributes[catalog.MessageType], catalog.TypeLite) {
-			s.note = "whether the messages of lite topics were received is not checked"
-			continue
-		}
-		missed, err := missedByAll(ctx, console, t.Name, t.Groups)
-		if err != nil {
-			return err
-		}
-		for _, at := range slices.SortedFunc(maps.Keys(missed), comparePlaces) {
-			s.add(t.Name, strings.Join(missed[at].reasons, "; "), 1, missed[at].key)
-		}
-	}
-	return nil
+// brokerState is the part of the node's state that explains why a message was not received. It never decides whether one was.
+type brokerState interface {
+	InspectTopics() []inspect.Topic
+	InspectGroup(name string) (inspect.Group, bool)
+	InspectNode() inspect.Node
+	Read(brokerGroup, topic string, queue int32, from int64, limit int) ([]message.View, error)
 }
 
-func describeUnsubscribed(topic string, all []api.DescribedTopic) string {
-	for _, t := range all {
-		if len(t.Groups) > 0 && journey.SimilarNames(topic, t.Name) {
+// maxNamedGroups limits the groups whose reasons a row gives.
+const maxNamedGroups = 4
+
+// unreceived lists the messages that were due, and that the broker has handed to no consumer group.
+func (w *witness) unreceived(b brokerState) *section {
+	l := &unreceivedList{section: section{title: "messages that no group received"}, broker: b, brokerGroup: b.InspectNode().Broker,
+		topics: b.InspectTopics(), committed: map[string]map[queueName]int64{}}
+	for i := range l.topics {
+		if t := &l.topics[i]; !t.System && w.topics[t.Name] != nil {
+			l.addTopic(w.topics[t.Name], t.Groups)
+		}
+	}
+	for _, t := range w.deleted {
+		for _, q := range t.queues {
+			if n := q.countUnreceived(); n > 0 {
+				l.add(t.name, "its topic was deleted", n)
+			}
+		}
+	}
+	return &l.section
+}
+
+type unreceivedList struct {
+	section
+	broker      brokerState
+	brokerGroup string
+	topics      []inspect.Topic
+	committed   map[string]map[queueName]int64 // by consumer group, once it has been read
+}
+
+type queueName struct {
+	topic string
+	id    int32
+}
+
+func (q *queueRecord) words() int64 { return (q.count + wordBits - 1) / wordBits }
+
+// unreceived returns word i of the set of messages that no group has received.
+func (q *queueRecord) unreceived(i int64) uint64 { return below(q.count, i) &^ q.received.word(i) }
+
+func (q *queueRecord) countUnreceived() (n int64) {
+	for i := range q.words() {
+		n += int64(bits.OnesCount64(q.unreceived(i)))
+	}
+	return n
+}
+
+// addTopic adds a topic's unreceived messages. groups are those that have offsets in it or are connected. Consumers that broadcast
+// or keep their own offsets leave neither behind.
+func (l *unreceivedList) addTopic(t *topicRecord, groups []string) {
+	groups = slices.Clone(groups)
+	for _, q := range t.queues {
+		for _, r := range q.readers {
+			groups = append(groups, r.group)
+		}
+	}
+	slices.Sort(groups)
+	groups = slices.DeleteFunc(slices.Compact(groups), func(name string) bool { return name == service.ToolsGroup })
+	for _, id := range slices.Sorted(maps.Keys(t.queues)) {
+		if q := t.queues[id]; q.countUnreceived() > 0 {
+			l.addQueue(queueName{t.name, id}, q, groups)
+		}
+	}
+}
+
+// addQueue adds a queue's unreceived messages. It takes those of a word that have the same reasons together.
+func (l *unreceivedList) addQueue(name queueName, q *queueRecord, groups []string) {
+	others := max(0, len(groups)-maxNamedGroups)
+	var readers []reader
+	for _, group := range groups[:len(groups)-others] {
+		r := reader{group: group}
+		if known := q.readerOf(group); known != nil {
+			r = *known
+		}
+		r.reached = max(r.reached, l.committedBy(group)[name]-q.first)
+		readers = append(readers, r)
+	}
+	common := l.commonReason(name, q, groups)
+	for i := range q.words() {
+		for left := q.unreceived(i); left != 0; {
+			reason, alike := common, left
+			if common == "" {
+				reason, alike = explainLowest(left, i, readers, others)
+			}
+			r := l.add(name.topic, reason, int64(bits.OnesCount64(alike)))
+			l.addKeys(r, name, q.first, alike, i)
+			left &^= alike
+		}
+	}
+}
+
+// commonReason returns the reason that holds for every unreceived message of a queue, or "" if each group has its own.
+func (l *unreceivedList) commonReason(name queueName, q *queueRecord, groups []string) string {
+	switch {
+	case message.IsLite(name.id) && len(q.readers) == 0: // a group subscribes to single lite topics
+		return "no group has read its lite topic"
+	case len(groups) > 0:
+		return ""
+	}
+	for _, t := range l.topics {
+		if len(t.Groups) > 0 && journey.SimilarNames(name.topic, t.Name) {
 			return fmt.Sprintf("no group subscribes to it, but %s subscribes to %s", t.Groups[0], t.Name)
 		}
 	}
 	return "no group subscribes to it"
 }
 
-// A place identifies a message in a topic of the node's only broker group.
-type place struct {
-	queue  int32
-	offset int64
-}
-
-func comparePlaces(a, b place) int {
-	return cmp.Or(cmp.Compare(a.offset, b.offset), cmp.Compare(a.queue, b.queue))
-}
-
-// A miss is a message with the reason why each group has not received it.
-type miss struct {
-	key     string
-	reasons []string
-}
-
-func missedByAll(ctx context.Context, console *apiclient.Console, topic string, groups []string) (all map[place]miss, err error) {
-	for i, group := range groups {
-		missed, err := missedBy(ctx, console, topic, group)
-		if err != nil || len(missed) == 0 {
-			return nil, err
-		}
-		if i == 0 {
-			all = missed
-			continue
-		}
-		maps.DeleteFunc(all, func(at place, _ miss) bool { return missed[at].reasons == nil })
-		for at, m := range all {
-			all[at] = miss{m.key, append(m.reasons, missed[at].reasons...)}
+// explainLowest returns why the readers have not received the first message in word i of a set, and all messages of that word with the
+// same reasons. others is the number of further groups.
+func explainLowest(word uint64, i int64, readers []reader, others int) (reason string, alike uint64) {
+	first, alike := word&-word, word
+	var reasons []string
+	for _, r := range readers {
+		filtered, passed := r.filtered.word(i), below(r.reached, i)
+		switch {
+		case filtered&first != 0:
+			reasons, alike = append(reasons, "filtered out by "+r.group), alike&filtered
+		case passed&first != 0:
+			reasons, alike = append(reasons, "skipped by "+r.group), alike&passed&^filtered
+		default:
+			reasons, alike = append(reasons, "still waiting for "+r.group), alike&^passed
 		}
 	}
-	return all, nil
+	if others > 0 {
+		reasons = append(reasons, fmt.Sprintf("and %d more", others))
+	}
+	return strings.Join(reasons, "; "), alike
 }
 
-// missedBy returns the messages of a topic that one group has not received.
-func missedBy(ctx context.Context, console *apiclient.Console, topic, group string) (map[place]miss, error) {
-	subject := url.Values{"topic": {topic}, "group": {group}, "from": {wholeRun}}
-	statement, err := readStatement(ctx, console, subject)
-	if err != nil {
-		return nil, err
-	}
-	missed := map[place]miss{}
-	for _, row := range statement.Rows {
-		for _, r := range row.Reasons {
-			why := describeMiss(r.Row, r.Reason)
-			if why == "" {
-				continue
-			}
-			q := maps.Clone(subject)
-			q["row"], q["reason"], q["limit"] = []string{string(r.Row)}, []string{r.Reason}, []string{pageSize}
-			for more := true; more; {
-				var page api.ReconciledMessages
-				if err := console.GetJSON(ctx, "/api/v1/reconciliation/messages", q, &page); err != nil {
-					return nil, err
-				}
-				for _, m := range page.Messages {
-					missed[place{m.QueueID, m.QueueOffset}] = miss{cmp.Or(strings.Join(m.Keys, " "), m.ID), []string{fmt.Sprintf(why, group)}}
-				}
-				q.Set("after", page.Next)
-				more = page.Next != ""
-			}
+// committedBy returns a group's offsets.
+func (l *unreceivedList) committedBy(group string) map[queueName]int64 {
+	if l.committed[group] == nil {
+		g, _ := l.broker.InspectGroup(group)
+		l.committed[group] = map[queueName]int64{}
+		for _, q := range g.Queues {
+			l.committed[group][queueName{q.Topic, q.QueueID}] = q.Committed
 		}
 	}
-	return missed, nil
+	return l.committed[group]
 }
 
-// readStatement reconciles a topic and a group. If records are missing, it gives the trail its usual time to catch up.
-func readStatement(ctx context.Context, console *apiclient.Console, subject url.Values) (statement api.Reconciliation, err error) {
-	for end := time.Now().Add(trail.UsualLag); ; time.Sleep(statementPoll) {
-		statement = api.Reconciliation{}
-		err = console.GetJSON(ctx, "/api/v1/reconciliation", subject, &statement)
-		if err != nil || !lacksRecords(&statement) || time.Now().After(end) {
-			return statement, err
+// maxKeyReads limits the messages that are read for one row, whose messages may all have the same key.
+const maxKeyReads = 16
+
+// addKeys names the first messages in word i of a set, if their row still needs examples.
+func (l *unreceivedList) addKeys(r *row, name queueName, first int64, word uint64, i int64) {
+	for ; word != 0 && r.needsKeys() && r.keyReads < maxKeyReads; word &= word - 1 {
+		r.keyReads++
+		offset := first + lowest(word, i)
+		found, _ := l.broker.Read(l.brokerGroup, name.topic, name.id, offset, 1) // the row is true without examples
+		if len(found) == 1 && found[0].QueueOffset() == offset {
+			r.addKey(nameOf(found[0]))
 		}
 	}
-}
-
-const statementPoll = 100 * time.Millisecond
-
-func lacksRecords(statement *api.Reconciliation) bool {
-	for _, row := range statement.Rows {
-		for _, r := range row.Reasons {
-			if receiptUnknown(r.Row, r.Reason) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// receiptUnknown reports whether a gap hides if a message was received at all. The other unknown outcomes follow a delivery.
-func receiptUnknown(row reconcile.Row, reason string) bool {
-	return row == reconcile.Unknown && (reason == reconcile.Unrecorded || reason == reconcile.Incomplete)
-}
-
-// describeMiss returns a format for the name of a group that has not received the messages with an outcome, or "" if it has.
-func describeMiss(row reconcile.Row, reason string) string {
-	switch {
-	case row == reconcile.Filtered:
-		return "filtered out by %s"
-	case row == reconcile.Skipped || row == reconcile.Expired:
-		return "skipped by %s"
-	case row == reconcile.Pending && reason == string(fate.Waiting):
-		return "still waiting for %s"
-	case receiptUnknown(row, reason):
-		return "unknown for %s, because the trail has a gap"
-	}
-	return ""
 }

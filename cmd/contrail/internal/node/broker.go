@@ -54,7 +54,7 @@ func (n *node) startBrokers(ctx context.Context) error {
 		Advertised: advertised, Store: store, Observer: &n.diagnosis.Inbox}
 	n.groups.Add(b)
 	n.stops.Add(n.groups.Stop)
-	if err := n.openBroker(ctx, b, n.serviceOptions(b)); err != nil {
+	if err := n.openBroker(ctx, b, n.witnessed(n.serviceOptions(b))); err != nil {
 		return err
 	}
 	if err := errors.Join(n.openRegistry(), n.users.Load(ctx, n.groups.Replicated())); err != nil {
@@ -161,6 +161,9 @@ func (n *node) startRemoting(b *groups.Replica) error {
 	events := groups.NewRejections(b.Journal.AddEvent)
 	rejected := func(x remoting.Rejection) {
 		n.diagnosis.Inbox.AddRejection(&x)
+		if n.witness != nil && x.Stops == remoting.StopsSending {
+			n.witness.SendRejected(x.Topic, x.Keys, x.Text)
+		}
 		if x.Stops == remoting.StopsSending {
 			n.migration.Rejected.Add(x.Topic, x.Code, x.Addr, x.Text)
 		}

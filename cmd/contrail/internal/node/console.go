@@ -76,6 +76,9 @@ func (n *node) startConsole() error {
 	if n.trail != nil {
 		o.ReadTrail, o.Post = n.trail.Read, backend.EventPoster(n.groups.Meta())
 	}
+	if n.witness != nil {
+		o.ExpectDeadLetter = n.witness.ExpectDeadLetter
+	}
 	if r := n.alerts.Runner(); r != nil {
 		o.Alarms, o.TestReceiver, o.ReplayRule = r, n.alerts.TestReceiver, n.alerts.Replay
 	}

@@ -61,6 +61,7 @@ type node struct {
 	stops     stops.List
 	cancel    context.CancelCauseFunc // ends run
 	hangups   chan os.Signal          // receives SIGHUP
+	witness   Witness                 // nil unless contrail dev runs a command
 	hadLog    bool                    // whether any broker group already had a log when the node started
 
 	// Security.

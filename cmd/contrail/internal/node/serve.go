@@ -28,15 +28,16 @@ func Serve(ctx context.Context, c config.Config) error { return ServeUntil(ctx, 
 // ServeUntil is like Serve, but also stops after a signal, once the node's clients have moved to other nodes. A second
 // signal ends that wait.
 func ServeUntil(ctx context.Context, c config.Config, signals <-chan os.Signal) error {
-	return serve(ctx, c, signals, func() {})
+	return serve(ctx, c, signals, nil, func(Handle) {})
 }
 
-// ServeAndTell is like Serve, but calls listening once, when all of the node's ports are open.
-func ServeAndTell(ctx context.Context, c config.Config, listening func()) error {
-	return serve(ctx, c, nil, sync.OnceFunc(listening))
+// ServeAndTell is like Serve, but calls listening once, when all of the node's ports are open. w may be nil.
+func ServeAndTell(ctx context.Context, c config.Config, w Witness, listening func(Handle)) error {
+	var once sync.Once
+	return serve(ctx, c, nil, w, func(h Handle) { once.Do(func() { listening(h) }) })
 }
 
-func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, listening func()) error {
+func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, w Witness, listening func(Handle)) error {
 	log := c.Logging.Logger(os.Stderr)
 	slog.SetDefault(log)                   // for packages without a logger of their own
 	slog.SetLogLoggerLevel(slog.LevelWarn) // net/http reports its errors through package log
@@ -58,8 +59,8 @@ func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, liste
 	for {
 		running, cancel := context.WithCancelCause(ctx)
 		n := newNode(c, log)
-		n.hangups, n.cancel, n.terminate = hangups, cancel, terminate
-		err := n.run(running, listening)
+		n.hangups, n.cancel, n.terminate, n.witness = hangups, cancel, terminate, w
+		err := n.run(running, func() { listening(Handle{n}) })
 		cancel(nil)
 		if ctx.Err() != nil || n.terminated() || !errors.Is(context.Cause(running), errRestart) {
 			return err

@@ -11,15 +11,15 @@ import (
 	"github.com/contrailmq/contrail/tracing/telemetry"
 )
 
-// selfMetrics is the environment variable that makes the OpenTelemetry SDK report metrics about its own queues and
-// exporters.
-const selfMetrics = "OTEL_GO_X_OBSERVABILITY"
+// SelfMetrics is the environment variable that makes the OpenTelemetry SDK report metrics about its own queues and
+// exporters. A node sets it for its own process.
+const SelfMetrics = "OTEL_GO_X_OBSERVABILITY"
 
 // startTelemetry runs first, so that startup itself is traced. Its metrics go to a separate
 // registry, which the console adds to /metrics later.
 func (n *node) startTelemetry(ctx context.Context) error {
-	if _, set := os.LookupEnv(selfMetrics); !set {
-		if err := os.Setenv(selfMetrics, "true"); err != nil {
+	if _, set := os.LookupEnv(SelfMetrics); !set {
+		if err := os.Setenv(SelfMetrics, "true"); err != nil {
 			return fmt.Errorf("telemetry: %w", err)
 		}
 	}
