@@ -20,12 +20,17 @@ func TestMain(m *testing.M) { enginetest.Main(m) }
 // stores counts the calls of openStore. Every other store evaluates all scans in SQL, as it would for a busy group.
 var stores atomic.Int64
 
+const keepFor = 20_000 * 24 * time.Hour
+
 // openStore returns an empty trail that is always up to date, and in which nothing expires.
 func openStore(t testing.TB, removals ...trail.Removal) *clickhouse.Reader {
 	t.Helper()
+	if isInMemory(t) {
+		return openInMemory(t, removals)
+	}
 	c := enginetest.Pooled(t, "migrations")
 	o := clickhouse.Options{Addr: c.Addr[0], Database: c.Auth.Database, User: c.Auth.Username, Password: c.Auth.Password,
-		KeepFor: 20_000 * 24 * time.Hour, Unfocused: stores.Add(1)%2 == 0, Removals: func() trail.Removals { return removals }}
+		KeepFor: keepFor, Unfocused: stores.Add(1)%2 == 0, Removals: func() trail.Removals { return removals }}
 	if c.DialContext != nil {
 		o.Dial = func(ctx context.Context) (net.Conn, error) { return c.DialContext(ctx, "") }
 	}

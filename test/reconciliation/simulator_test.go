@@ -127,6 +127,9 @@ func ship(t *testing.T, store *clickhouse.Reader, rec *simulation.Recording, see
 	// Queries read a random part of the run from memory.
 	r, length := rand.New(rand.NewPCG(seed, 2)), rec.End.Sub(rec.Start).Microseconds()
 	unwrittenAt := rec.Start.UnixMicro() + r.Int64N(length)
+	if isInMemory(t) { // its queries read only what is written
+		unwrittenAt = rec.End.Add(24 * time.Hour).UnixMicro()
+	}
 	block, rows := recenttest.New(store, seed, unwrittenAt-r.Int64N(length/4), unwrittenAt), &derivetest.Rows{}
 	store.SetHolders(block)
 	var shipped []trail.Shipped

@@ -42,14 +42,20 @@ func (s *Reader) readAttempts(ctx context.Context, lookups []*lookup, details bo
 			}
 		}
 	}
-	columns := errorColumns + ", spans"
-	if !details {
-		columns = strings.Replace(errorColumns, "error_stack", "''", 1) + ", emptyArrayUInt64()"
+	reports := attemptRows.where(col.ID.In(ids...)).first(queryRows, newestFirst(col.At))
+	reports.storedLimit = fmt.Sprint(maxAttemptRows, " BY id")
+	rows, err := s.attemptsOf(ctx, reports, func(e *trail.HandlerError, spans *[]int64) []expr.Output {
+		outputs := []expr.Output{col.ErrorID.To(&e.ID), col.ErrorSource.To(&e.Source), col.ErrorType.To(&e.Type), col.ErrorPlace.To(&e.Place),
+			col.ErrorMessage.To(&e.Message), col.ErrorDetail.To(&e.Detail), col.ErrorAt.To(&e.AtMicros)}
+		if details {
+			outputs = append(outputs, col.ErrorStack.To(&e.Stack), col.Spans.To(spans))
+		}
+		return outputs
+	})
+	for i := range rows {
+		s.finishError(&rows[i])
 	}
-	var rows []trail.AttemptRow
-	err := s.queryStored(ctx, scanningInto(&rows, s.scanAttemptWithError), fmt.Sprintf("SELECT %s, %s FROM %s WHERE id IN %s ORDER BY at DESC"+
-		" LIMIT %d BY id LIMIT %d", attemptColumns, columns, tableParam(AttemptsTable), expr.List(ids), maxAttemptRows, queryRows))
-	if half := len(lookups) / 2; err == nil && len(rows) == queryRows {
+	if half := len(lookups) / 2; err == nil && half > 0 && len(rows) == queryRows {
 		return errors.Join(s.readAttempts(ctx, lookups[:half], details), s.readAttempts(ctx, lookups[half:], details))
 	}
 	if err == nil && len(dead) > 0 {
@@ -59,7 +65,9 @@ func (s *Reader) readAttempts(ctx context.Context, lookups []*lookup, details bo
 	}
 	byID := map[string][]trail.AttemptRow{}
 	for i := range rows {
-		byID[rows[i].ID] = append(byID[rows[i].ID], rows[i])
+		if id := rows[i].ID; len(byID[id]) < maxAttemptRows {
+			byID[id] = append(byID[id], rows[i])
+		}
 	}
 	for _, l := range lookups {
 		l.Attempts, l.AttemptsCut = attempts.Merge(byID[l.id]), len(byID[l.id]) == maxAttemptRows
@@ -67,9 +75,9 @@ func (s *Reader) readAttempts(ctx context.Context, lookups []*lookup, details bo
 	return err
 }
 
-func (s *Reader) scanAttemptWithError(rows driver.Rows) (r trail.AttemptRow, err error) {
+// finishError derives the other fields of a report's error, and masks it.
+func (s *Reader) finishError(r *trail.AttemptRow) {
 	e := &r.Error
-	err = scanAttempt(rows, &r, &e.ID, &e.Source, &e.Type, &e.Place, &e.Message, &e.Detail, &e.Stack, &e.AtMicros, &r.Spans)
 	if f, ok := trail.ParseListenerFailure(e.Detail); ok && f.ID == r.ID {
 		r.Clues.Stated = f.Attempt
 	}
@@ -78,7 +86,6 @@ func (s *Reader) scanAttemptWithError(rows driver.Rows) (r trail.AttemptRow, err
 		e.Mask()
 	}
 	e.DeadLetters = map[string]int64{}
-	return r, err
 }
 
 // endingError is the SQL that orders an attempt's rows so that the greatest has the error that ended it. It
@@ -99,22 +106,23 @@ func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTop
 	if len(byID) == 0 {
 		return nil
 	}
-	failed, wanted := expr.OnServer("failed = 1"), expr.List(slices.Sorted(maps.Keys(byID)))
+	failed, wanted := hasError, expr.List(slices.Sorted(maps.Keys(byID)))
 	if s.scope.Restriction() != nil { // a report without a group may be a hidden group's
 		failed = expr.And(failed, col.Group.IsNot(""))
+	}
+	if s.memory != nil {
+		return s.addHistoryInGo(ctx, byID, attemptRows.where(failed), deadTopics)
 	}
 	// Each part returns an error's ID, the number of a dead-letter topic or -1, and the count or the first time.
 	parts := []string{fmt.Sprintf("SELECT toString(error_id), toInt64(-1), %s FROM %s WHERE %s AND error_id IN %s GROUP BY error_id",
 		micros("min(error_at)"), tableParam(AttemptsTable), failed.SQL, wanted)}
 	for i, topic := range deadTopics {
-		isDead, err := s.hasIDIn(ctx, topic, 0)
+		ofDead, err := s.reportsOfDead(ctx, topic)
 		if err != nil {
 			return err
 		}
-		ofGroup := col.Group.In("", strings.TrimPrefix(topic, trail.DeadPrefix))
-		// If some spans name the group, those that name none are another application's. A log record rarely names its group.
-		endings := fmt.Sprintf("SELECT argMax(toString(error_id), (group_name != '' OR duration = %d, at, %s)) AS ending FROM %s"+
-			" WHERE %s AND %s AND %s GROUP BY id", noSpan, endingError, tableParam(AttemptsTable), failed.SQL, ofGroup.SQL, isDead)
+		endings := fmt.Sprintf("SELECT argMax(toString(error_id), (%s, at, %s)) AS ending FROM %s WHERE %s GROUP BY id",
+			isSurelyOfGroup.SQL, endingError, tableParam(AttemptsTable), expr.And(failed, ofDead).SQL)
 		parts = append(parts, fmt.Sprintf("SELECT ending, toInt64(%d), toInt64(count()) FROM (%s) WHERE ending IN %s GROUP BY ending", i, endings, wanted))
 	}
 	return s.queryStored(ctx, func(rows driver.Rows) error {
@@ -132,20 +140,33 @@ func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTop
 	}, strings.Join(parts, " UNION ALL "))
 }
 
-// hasIDIn returns the SQL condition for the reports about the messages that a topic has stored since a time. It lists the IDs of the
+// isSurelyOfGroup prefers some of the reports that reportsOfDead matches. If some spans name the group, those that name none are another
+// application's. A log record rarely names its group.
+var isSurelyOfGroup = expr.Or(col.Group.IsNot(""), col.Duration.Is(noSpan))
+
+// reportsOfDead matches the reports about the messages in a dead-letter topic, unless they name another group.
+func (s *Reader) reportsOfDead(ctx context.Context, topic string) (expr.Bool, error) {
+	isDead, err := s.hasIDIn(ctx, topic, 0)
+	return expr.And(col.Group.In("", strings.TrimPrefix(topic, trail.DeadPrefix)), isDead), err
+}
+
+// hasIDIn returns the condition for the reports about the messages that a topic has stored since a time. It lists the IDs of the
 // unwritten messages, so that they need not be written first.
-func (s *Reader) hasIDIn(ctx context.Context, topic string, from int64) (string, error) {
+func (s *Reader) hasIDIn(ctx context.Context, topic string, from int64) (expr.Bool, error) {
 	s, err := s.steady(ctx)
 	if err != nil {
-		return "", err
+		return expr.False, err
 	}
 	stored := messageRows.since(from, col.Topic.Is(topic))
 	unwritten := messageRows.since(max(from, s.fixed.storedUntil(messageRows)), stored.where)
 	listed, err := s.withIDOf(ctx, unwritten)
+	if s.memory != nil { // none counts as written
+		return listed, err
+	}
 	if err == nil && listed.Eval == nil { // there are too many
 		listed, err = expr.False, s.fixed.writeHeld(ctx)
 	}
-	return expr.Or(expr.OnServer("id GLOBAL IN ("+stored.sql(col.ID.To(new(string)))+")"), listed).SQL, err
+	return expr.Or(expr.OnServer("id GLOBAL IN ("+stored.sql(col.ID.To(new(string)))+")"), listed), err
 }
 
 // matchAttempts matches the attempts of complete lifecycles to their deliveries.
@@ -245,8 +266,12 @@ func (s *Reader) HasReports(context.Context) bool {
 	// The result is shared, so it must not depend on one request.
 	ctx, cancel := context.WithTimeout(forWriter(context.Background()), timelimit.Of(time.Second))
 	defer cancel()
-	some, err := collect(ctx, s.all(), scanText, "SELECT toString(topic) FROM "+tableParam(AttemptsTable)+" LIMIT 1")
-	p := &reportProbe{len(some) > 0, time.Now().Add(time.Second)}
+	p := &reportProbe{}
+	err := s.all().ofReports().each(ctx, attemptRows.where().first(1, order{}), func() { p.found = true }, col.Topic.To(new(string)))
+	if s.memory != nil { // asking again costs nothing
+		return p.found
+	}
+	p.until = time.Now().Add(time.Second)
 	if last := s.reports.Load(); err != nil && last != nil {
 		p.found = last.found
 	}
@@ -259,20 +284,18 @@ func (s *Reader) HasReports(context.Context) bool {
 
 // Reported implements trail.Handlers.
 func (s *Reader) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, error) {
-	f := &filter{}
-	f.add(between("recorded", q.FromMicros, q.ToMicros))
-	f.equal("error_id", "error", q.Error)
+	reports := attemptRows.between(q.FromMicros, q.ToMicros, col.ErrorID.IsIfSet(q.Error))
 	if q.Failed || q.Error != "" {
-		f.add("failed = 1")
+		reports = reports.and(hasError)
 	}
 	if q.MayBeAcknowledged {
-		f.add(mayBeAcknowledged)
+		reports = reports.and(mayBeAcknowledged)
 	}
 	if len(q.Topics) > 0 {
-		f.add("topic IN " + expr.List(q.Topics))
+		reports = reports.and(col.Topic.In(q.Topics...))
 	}
 	if q.Group != "" {
-		f.add("group_name IN " + expr.List([]string{"", q.Group}))
+		reports = reports.and(col.Group.In("", q.Group))
 	}
 	if q.Dead || q.NotDead {
 		isDead, err := s.hasIDIn(ctx, trail.DeadPrefix+q.Group, q.FromMicros)
@@ -280,14 +303,17 @@ func (s *Reader) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, 
 			return nil, err
 		}
 		if q.NotDead {
-			isDead = "NOT (" + isDead + ")"
+			isDead = expr.Not(isDead)
 		}
-		f.add(isDead)
+		reports = reports.and(isDead)
+	}
+	if s.memory != nil {
+		return s.reportedInGo(ctx, reports, q.Limit)
 	}
 	ids := []string{}
 	// Sorting a limited number of rows needs little memory, unlike grouping them all. A message has a few on average.
 	err := s.queryStored(ctx, scanningInto(&ids, scanText), fmt.Sprintf("SELECT id FROM (SELECT id, recorded FROM %s WHERE %s ORDER BY recorded DESC"+
-		" LIMIT %d) GROUP BY id ORDER BY max(recorded) DESC, id LIMIT %d", tableParam(AttemptsTable), f.where(), q.Limit*rowsPerMessage, q.Limit), f.args...)
+		" LIMIT %d) GROUP BY id ORDER BY max(recorded) DESC, id LIMIT %d", tableParam(AttemptsTable), reports.condition().SQL, q.Limit*rowsPerMessage, q.Limit))
 	return ids, err
 }
 

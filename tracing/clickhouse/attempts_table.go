@@ -6,8 +6,7 @@ import (
 	"net"
 	"slices"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -17,6 +16,12 @@ const AttemptsTable = "attempts"
 
 // noSpan is the duration in the row of a log record that was stored without its span.
 const noSpan = -1
+
+// Conditions on the reports.
+var (
+	hasError = col.Failed.Is(1)
+	hasSpan  = col.Duration.AtLeast(0)
+)
 
 // addAttempts creates that table if it is missing.
 func (s *Store) addAttempts(ctx context.Context) error {
@@ -116,29 +121,40 @@ func (b *AttemptBlock) Seal() { b.sealed = b.body() }
 
 // WriteAttempts inserts a sealed block. In a sharded cluster the token selects the shard, so that a repeated write has no effect.
 func (s *Store) WriteAttempts(ctx context.Context, token string, b *AttemptBlock) error {
+	if s.memory != nil {
+		s.memory.write(&b.table, string(attemptRows.at))
+		return nil
+	}
 	if len(s.shards) > 0 {
 		s = s.shards[initialShard(token, len(s.shards))]
 	}
 	return s.insertBody(ctx, token, &b.table, slices.Clone(b.sealed))
 }
 
-var attemptColumns = "id, topic, group_name, may_be, client, service, version, host, ip, reported_by, pid, process, trace_high, trace_low, span, " +
-	micros("at") + ", " + micros("recorded") + ", duration, call, call_duration"
-
-var errorColumns = "error_id, error_source, error_type, error_place, error_message, error_detail, error_stack, " + micros("error_at")
-
-// scanAttempt scans attemptColumns, followed by further fields.
-func scanAttempt(rows driver.Rows, r *trail.AttemptRow, more ...any) error {
-	c := &r.Clues
-	err := rows.Scan(append([]any{&r.ID, &r.Topic, &c.Group, &c.MayBe, &c.Client, &r.Service, &r.Version, &r.Host, &c.IP, &r.ReportedBy, &c.PID,
-		&c.Process, &c.Trace[0], &c.Trace[1], &c.Span, &r.AtMicros, &c.RecordedMicros, &r.DurationMicros, &r.Call, &r.CallMicros}, more...)...)
-	if c.Trace != [2]uint64{} {
-		r.TraceID = fmt.Sprintf("%016x%016x", c.Trace[0], c.Trace[1])
-	}
-	if r.DurationMicros == noSpan {
-		r.DurationMicros, r.WithoutSpan = 0, true
-	}
-	return err
+// attemptsOf returns the reports of a scan. more returns the outputs that it needs besides those of the attempt itself.
+func (s *Reader) attemptsOf(ctx context.Context, q scan, more func(e *trail.HandlerError, spans *[]int64) []expr.Output) ([]trail.AttemptRow, error) {
+	var r trail.AttemptRow
+	var spans []int64
+	c, all := &r.Clues, []trail.AttemptRow{}
+	outputs := append(more(&r.Error, &spans), col.ID.To(&r.ID), col.Topic.To(&r.Topic), col.Group.To(&c.Group), col.MayBe.To(&c.MayBe),
+		col.Client.To(&c.Client), col.Service.To(&r.Service), col.Version.To(&r.Version), col.Host.To(&r.Host), col.IP.To(&c.IP),
+		col.ReportedBy.To(&r.ReportedBy), col.PID.To(&c.PID), col.Process.To(&c.Process), col.TraceHigh.To(&c.Trace[0]), col.TraceLow.To(&c.Trace[1]),
+		col.Span.To(&c.Span), col.At.To(&r.AtMicros), col.Recorded.To(&c.RecordedMicros), col.Duration.To(&r.DurationMicros), col.Call.To(&r.Call),
+		col.CallDuration.To(&r.CallMicros))
+	err := s.ofReports().each(ctx, q, func() {
+		row := r
+		if c.Trace != [2]uint64{} {
+			row.TraceID = fmt.Sprintf("%016x%016x", c.Trace[0], c.Trace[1])
+		}
+		if row.DurationMicros == noSpan {
+			row.DurationMicros, row.WithoutSpan = 0, true
+		}
+		for _, id := range spans {
+			row.Spans = append(row.Spans, uint64(id))
+		}
+		all = append(all, row)
+	}, outputs...)
+	return all, err
 }
 
 // maxParents limits the result of AttemptsWith.
@@ -151,11 +167,12 @@ func (s *Store) AttemptsWith(ctx context.Context, spans []uint64, sinceMicros in
 	for i, id := range spans {
 		ids[i] = int64(id)
 	}
-	return collect(forWriter(ctx), s.all(), func(rows driver.Rows) (r trail.AttemptRow, err error) {
-		err = scanAttempt(rows, &r, &r.Spans)
-		return r, err
-	}, fmt.Sprintf("SELECT %s, spans FROM %s WHERE recorded >= %s AND duration >= 0 AND arrayExists(x -> reinterpretAsInt64(x) IN %s,"+
-		" arrayPushBack(spans, span)) LIMIT %d", attemptColumns, tableParam(AttemptsTable), expr.Micros(sinceMicros), expr.NumberList(ids), maxParents))
+	wanted := setOf(ids)
+	isWanted := func(id int64) bool { return wanted[id] }
+	hasOne := expr.Or(col.Span.Test("$1", isWanted), col.Spans.Any("$1", isWanted))
+	hasOne.SQL = "arrayExists(x -> reinterpretAsInt64(x) IN " + expr.NumberList(ids) + ", arrayPushBack(spans, span))" // has the long list only once
+	return s.all().attemptsOf(forWriter(ctx), attemptRows.since(sinceMicros, hasSpan, hasOne).first(maxParents, order{}),
+		func(_ *trail.HandlerError, spans *[]int64) []expr.Output { return []expr.Output{col.Spans.To(spans)} })
 }
 
 // TopicsOf returns the topics to which the messages with some IDs were sent. It omits the IDs that the trail does not have.

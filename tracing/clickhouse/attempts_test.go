@@ -42,8 +42,10 @@ func writeAttempts(t *testing.T, s *Reader) {
 	}
 }
 
-func TestAttempts(t *testing.T) {
-	s, ctx := openPooled(t), t.Context()
+func TestAttempts(t *testing.T) { inEachStore(t, testAttempts) }
+
+func testAttempts(t *testing.T, s *Reader) {
+	ctx := t.Context()
 	if s.HasReports(ctx) {
 		t.Error("an empty trail has reports")
 	}
@@ -131,7 +133,11 @@ func TestAttempts(t *testing.T) {
 }
 
 func TestSearchForMessagesRetriedAfterAnError(t *testing.T) {
-	s, reports := openPooled(t), NewAttemptBlock()
+	inEachStore(t, testSearchForMessagesRetriedAfterAnError)
+}
+
+func testSearchForMessagesRetriedAfterAnError(t *testing.T, s *Reader) {
+	reports := NewAttemptBlock()
 	writeAttempts(t, s)
 	write(t, s, "retried", func(sink trail.Sink) {
 		sink.Message(&trail.StoredMessage{Message: trail.Message{ID: "R", Topic: "orders", Broker: "broker-a", QueueOffset: 3, Position: 4,
@@ -154,8 +160,10 @@ func TestSearchForMessagesRetriedAfterAnError(t *testing.T) {
 	}
 }
 
-func TestErrorRates(t *testing.T) {
-	s, ctx := openPooled(t), t.Context()
+func TestErrorRates(t *testing.T) { inEachStore(t, testErrorRates) }
+
+func testErrorRates(t *testing.T, s *Reader) {
+	ctx := t.Context()
 	writeAttempts(t, s)
 	recent, err := s.RecentErrors(ctx, at, 2, 10)
 	if want := (trail.RecentError{Topic: "orders", Group: "billing", ID: "e1", Messages: 3}); err != nil || len(recent) != 1 || recent[0] != want {

@@ -17,10 +17,7 @@ func heldRows[T any](t testing.TB, rows *recent.Rows, table *heldTable, from int
 	var row T
 	var all []T
 	r.outputs, r.visit = fields(&row), func() error { all = append(all, row); return nil }
-	r.findHeld(rows.Segments, from, asLoaded)
-	for len(r.held) > 0 {
-		_ = r.visitHeld()
-	}
+	_ = r.visitAll(r.heldRows(rows.Segments, from, asLoaded))
 	return all
 }
 

@@ -44,18 +44,43 @@ func (s *Reader) Unmatched(ctx context.Context, q trail.DeadlineQuery, otherTopi
 	if f.ByID() {
 		return s.unmatchedIDs(ctx, q, &f)
 	}
-	m, _, err := s.misses(ctx, q, q.FromMicros-2*q.WithinMicros, unmatchedSQL, []string{"$keys", expectedKeys(&f), "$followUps", inSteps(f.In...).SQL})
+	m, _, err := s.misses(ctx, q, q.FromMicros-2*q.WithinMicros, func(s *Reader) (missCounts, error) {
+		if s.memory != nil {
+			return s.unmatchedInGo(ctx, q, &f)
+		}
+		return s.countMisses(ctx, q, unmatchedSQL, []string{"$keys", expectedKeys(&f).SQL, "$followUps", inSteps(f.In...).SQL})
+	})
 	return m, err
 }
 
-// misses counts the rows of judged, a query that reads nothing earlier than the time since. It must return one row for
-// each message, with the columns message (the hash of its ID), deadline, unchecked, missed, exempt and doubted. parts has pairs of a
-// placeholder and its SQL. doubted reports whether that column is set for a missed message.
-func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64, judged string, parts []string,
-	args ...any) (m trail.Misses, doubted bool, err error) {
-	s = s.onlyStored() // a rule would rather report a gap than wait for a slow store
+// missCounts sums up the messages of a trail.DeadlineQuery.
+type missCounts struct {
+	minutes   []trail.MissCount
+	unchecked uint64
+	missed    []uint64 // the hashes of the IDs of at least the examples, the latest last
+	doubted   bool     // a missed message was acknowledged without a recorded delivery
+}
+
+// misses adds the coverage and the examples to the result of count, which reads nothing earlier than the time since.
+func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64,
+	count func(*Reader) (missCounts, error)) (m trail.Misses, doubted bool, err error) {
+	s, err = s.onlyStored().steady(ctx) // a rule would rather report a gap than wait for a slow store
+	if err != nil {
+		return trail.Misses{Coverage: trail.Uncovered(trail.GapFailed, reason(err))}, false, asLimitError(err)
+	}
 	// Read the coverage first. Rows that are shipped after the query has run must not count as evidence for it.
 	m.Coverage = s.Coverage(ctx, since, q.ToMicros)
+	sum, err := count(s)
+	m.Minutes, m.Unchecked = sum.minutes, sum.unchecked
+	if examples := sum.missed[max(0, len(sum.missed)-q.Examples):]; err == nil && len(examples) > 0 {
+		m.Examples, err = s.byIDHash(ctx, originalsOf(q), examples)
+	}
+	return m, sum.doubted, asLimitError(err)
+}
+
+// countMisses counts the rows of a query that judges messages. It must return one row for each, with the columns message (the hash of
+// its ID), deadline, unchecked, missed, exempt and doubted. parts has pairs of a placeholder and its SQL.
+func (s *Reader) countMisses(ctx context.Context, q trail.DeadlineQuery, judged string, parts []string, args ...any) (sum missCounts, err error) {
 	originals := originalsOf(q)
 	expand := strings.NewReplacer(append(parts, "$originals", originals.condition().SQL, "$start", typedTime(microsParam("from")),
 		"$end", expr.Micros(q.ToMicros), "$queue", "cityHash64(broker, topic, queue_id)",
@@ -64,21 +89,17 @@ func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64,
 		" countIf(missed AND NOT unchecked), countIf(unchecked), groupArrayIf(%[2]d)(message, missed AND NOT unchecked),"+
 		" countIf(missed AND doubted) FROM (%[3]s) WHERE NOT exempt GROUP BY minute ORDER BY minute", time.Minute.Microseconds(), max(q.Examples, 1),
 		expand.Replace(judged))
-	var missed []uint64
 	args = append(args, arg("within", q.WithinMicros), arg("topic", q.Topic), arg("from", originals.from))
 	err = s.run(ctx, statement{sql: sql, args: args, manyGroups: true}, func(rows driver.Rows) error {
 		var c trail.MissCount
 		var unchecked, inDoubt uint64
 		var some []uint64
 		err := rows.Scan(&c.AtMicros, &c.Total, &c.Missed, &unchecked, &some, &inDoubt)
-		doubted = doubted || inDoubt > 0
-		m.Minutes, m.Unchecked, missed = append(m.Minutes, c), m.Unchecked+unchecked, append(missed, some...)
+		sum.minutes, sum.missed = append(sum.minutes, c), append(sum.missed, some...)
+		sum.unchecked, sum.doubted = sum.unchecked+unchecked, sum.doubted || inDoubt > 0
 		return err
 	})
-	if missed = missed[max(0, len(missed)-q.Examples):]; err == nil && len(missed) > 0 {
-		m.Examples, err = s.byIDHash(ctx, originals, missed)
-	}
-	return m, doubted, asLimitError(err)
+	return sum, err
 }
 
 // originalsOf returns the scan for the messages that q selects.
@@ -97,7 +118,10 @@ func (s *Reader) byIDHash(ctx context.Context, q scan, hashes []uint64) ([]trail
 		list[i] = strconv.FormatUint(h, 10)
 	}
 	q.storedLimit = "1 BY id"
-	return s.messages(ctx, q.and(expr.OnServer("cityHash64(id) IN ("+strings.Join(list, ", ")+")")).first(0, newestFirst(col.Appended)))
+	wanted := setOf(hashes)
+	named := col.ID.Test("cityHash64($1) IN ("+strings.Join(list, ", ")+")", func(id string) bool { return wanted[trail.KeyHash(id)] })
+	all, err := s.messages(ctx, q.and(named).first(0, newestFirst(col.Appended)))
+	return firstOfEachID(all), err
 }
 
 // Subscriptions implements trail.Deadlines.

@@ -61,9 +61,10 @@ func wantMisses(t *testing.T, m trail.Misses, err error, total, unchecked uint64
 var firstMinute = trail.DeadlineQuery{Topic: "orders", FromMicros: at + 30*second, ToMicros: at + 90*second,
 	WithinMicros: 30 * second, Examples: 20}
 
-func TestUnconsumed(t *testing.T) {
+func TestUnconsumed(t *testing.T) { inEachStore(t, testUnconsumed) }
+
+func testUnconsumed(t *testing.T, s *Reader) {
 	const retry, popRetry = "%RETRY%billing", "%RETRY%billing+orders"
-	s := openPooled(t)
 	write(t, s, "deadlines", func(b trail.Sink) {
 		w := &deadlineRows{Sink: b}
 		retried := func(m *trail.StoredMessage) { m.OriginTopic = "orders" }
@@ -158,8 +159,9 @@ func TestUnconsumed(t *testing.T) {
 	}
 }
 
-func TestUnmatched(t *testing.T) {
-	s := openPooled(t)
+func TestUnmatched(t *testing.T) { inEachStore(t, testUnmatched) }
+
+func testUnmatched(t *testing.T, s *Reader) {
 	write(t, s, "keys", func(b trail.Sink) {
 		w := &deadlineRows{Sink: b}
 		add := func(id, topic string, stored int64, keys ...string) {

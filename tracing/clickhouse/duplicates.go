@@ -55,14 +55,15 @@ func (s *Reader) suspects(ctx context.Context, q trail.HistoryQuery, sends scan)
 	var hashes, minutes []int64
 	var err error
 	known, when := true, expr.True
-	if q.Nearby && s.scope.Restriction() == nil {
+	inMemory := s.memory != nil
+	if q.Nearby && s.scope.Restriction() == nil && !inMemory {
 		minutes, hashes, err = s.nearbyRepeats(ctx, q)
 		when = inMinutes(minutes)
-	} else if known = q.Sends < maxHashedSends; known {
+	} else if known = q.Sends < maxHashedSends || inMemory; known {
 		hashes, known, err = listFew(ctx, s, sends, maxHashedSends, func(h *int64) []expr.Output { return []expr.Output{sendHash.To(h)} })
 		hashes = repeatedAmong(hashes)
 	}
-	if known && len(hashes) < maxSuspects {
+	if known && len(hashes) < maxSuspects || inMemory {
 		return expr.And(when, sendHash.In(hashes...)), err
 	}
 	return expr.OnServer(fmt.Sprintf("%s IN (%s)", sendHash.SQL, repeatedHashes(sends))), err

@@ -14,31 +14,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// filter is a WHERE clause with bound parameters.
-type filter struct {
-	terms []string
-	args  []any
-}
-
-func (f *filter) add(term string, args ...any) {
-	f.terms = append(f.terms, term)
-	f.args = append(f.args, args...)
-}
-
-func (f *filter) where() string {
-	if len(f.terms) == 0 {
-		return "1"
-	}
-	return strings.Join(f.terms, " AND ")
-}
-
-// equal adds column = value unless value is empty.
-func (f *filter) equal(column, name, value string) {
-	if value != "" {
-		f.add(column+" = {"+name+":String}", arg(name, value))
-	}
-}
-
 // matchesQuery returns the condition for the messages that a query selects, apart from its time range, its group and its error.
 func (s *Reader) matchesQuery(ctx context.Context, q *trail.Query) (expr.Bool, error) {
 	state, err := s.inState(ctx, q.State)
@@ -64,17 +39,19 @@ func (s *Reader) matchesQuery(ctx context.Context, q *trail.Query) (expr.Bool, e
 
 // deliveredTo returns the condition for the messages that a query's group has received since a time. An empty group matches all
 // messages. A search for dead letters also matches the group's own, which are copies of the messages that it has received.
-func deliveredTo(q *trail.Query, from int64) expr.Bool {
+func (s *Reader) deliveredTo(ctx context.Context, q *trail.Query, from int64) (expr.Bool, error) {
 	if q.Group == "" || q.State == trail.StateRetriedAfterError { // its reports are already matched to the deliveries
-		return expr.True
+		return expr.True, nil
 	}
-	received := expr.OnServer(fmt.Sprintf("(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id,"+
-		" arrayJoin(range(from_offset, to_offset)) FROM %s WHERE group_name = %s AND sent >= %s AND piece = 0 AND bucket != %d)",
-		deliveriesTable, expr.Quote(q.Group), expr.Micros(from), noBucket))
+	deliveries := deliveryRows.since(from, col.Group.Is(q.Group), isFirstPiece, expr.Not(col.Bucket.Is(noBucket)))
+	received, err := s.joined(atOffsetsOf(deliveriesTable+" WHERE "+deliveries.condition().SQL), func() (expr.Bool, error) {
+		offsets, err := s.offsetsIn(ctx, deliveries)
+		return offsets.hasMessage(), err
+	})
 	if q.State == trail.StateDead {
-		return expr.Or(col.Topic.Is(trail.DeadPrefix+q.Group), received)
+		return expr.Or(col.Topic.Is(trail.DeadPrefix+q.Group), received), err
 	}
-	return received
+	return received, err
 }
 
 // traceID is a message's trace ID. Its SQL must match the by_trace index exactly.
@@ -228,4 +205,11 @@ func (c cursor) older() expr.Bool {
 	earlierBroker := col.Broker.Test("$1 < "+expr.Quote(c.broker), func(name string) bool { return name < c.broker })
 	return expr.And(col.Appended.Before(c.micros+1),
 		expr.Or(col.Appended.Before(c.micros), col.Position.Below(c.position), expr.And(col.Position.Is(c.position), earlierBroker)))
+}
+
+// newer returns the condition for the messages that precede the cursor.
+func (c cursor) newer() expr.Bool {
+	laterBroker := col.Broker.Test("$1 > "+expr.Quote(c.broker), func(name string) bool { return name > c.broker })
+	return expr.And(col.Appended.From(c.micros),
+		expr.Or(col.Appended.From(c.micros+1), col.Position.Above(c.position), expr.And(col.Position.Is(c.position), laterBroker)))
 }

@@ -1,23 +1,28 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
+	"unicode/utf8"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // To guess a key from a number, Find assumes that keys have the form prefix, number, suffix, and
 // learns the prefixes and suffixes from recent messages.
 const (
-	shapesSpan = 10 * time.Minute
-	maxShapes  = 20
-	shapeOf    = `extractGroups(key, '^([^0-9]{0,60})[0-9]+([^0-9]{0,60})$')`
+	shapesSpan    = 10 * time.Minute
+	maxShapes     = 20
+	keysOfTopic   = 500 // from which shapes are learned
+	maxAffixRunes = 60
 )
 
 var number = regexp.MustCompile(`^[0-9]{3,30}$`)
@@ -30,33 +35,20 @@ func (s *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts
 		return found, err
 	}
 	var refused, failed, sent []trail.FoundKey
-	args := []any{arg("text", q.Text), arg("from", q.FromMicros), arg("to", q.ToMicros),
-		arg("tags", max(q.FromMicros, q.ToMicros-trail.TagsMicros)), arg("shapes",
-			q.ToMicros-shapesSpan.Microseconds())}
+	hasText := containsText(q.Text)
 	err = parallel(ctx, []func(context.Context) error{
 		func(ctx context.Context) (err error) {
-			refused, err = s.keys(ctx, "'"+trail.KeyRefused+"'", fmt.Sprintf(
-				"SELECT arrayJoin(splitByChar(' ', detail['%s'])) AS key, topic, at, text FROM %s WHERE %s AND kind = '%s'",
-				trail.DetailKeys, eventsTable, inTimeRange("at", "from"), trail.KindRefusal), contains, q.Limit, args)
+			refused, err = s.findKeys(ctx, q.Limit, keySource{how: trail.KeyRefused, rows: eventRows.between(q.FromMicros, q.ToMicros, col.Kind.Is(trail.KindRefusal)),
+				keys: col.EventDetail.Of(trail.DetailKeys).Words().Filter(hasText), topic: col.Topic, text: col.Text})
 			return err
 		},
 		func(ctx context.Context) (err error) {
-			failed, err = s.keys(ctx, fmt.Sprintf("if(max(startsWith(stored, '%s')), '%s', '%s')", trail.DeadPrefix,
-				trail.KeyDead, trail.KeyRetried), fmt.Sprintf(
-				"SELECT arrayJoin(keys) AS key, if(origin_topic = '', m.topic, origin_topic) AS topic, m.topic AS stored, appended AS at, '' AS text FROM %s AS m"+
-					" WHERE (startsWith(m.topic, '%s') OR startsWith(m.topic, '%s')) AND %s",
-				messagesTable, trail.RetryPrefix, trail.DeadPrefix, inTimeRange("appended", "from")), contains, q.Limit,
-				args)
+			failed, err = s.findKeys(ctx, q.Limit, keySource{how: trail.KeyRetried, rows: messageRows.between(q.FromMicros, q.ToMicros, expr.Or(inRetryTopic, inDeadTopic)),
+				keys: col.Keys.List().Filter(hasText), topic: expr.IfText(col.OriginTopic.Is(""), col.Topic, col.OriginTopic)})
 			return err
 		},
 		func(ctx context.Context) (err error) {
-			found.Tags, err = collect(ctx, s, func(rows driver.Rows) (t trail.FoundTag, err error) {
-				err = rows.Scan(&t.Tag, &t.Topic)
-				return t, err
-			}, fmt.Sprintf("SELECT tag, topic FROM %s WHERE %s AND positionCaseInsensitiveUTF8(tag, {text:String}) > 0"+
-				" GROUP BY tag, topic ORDER BY count() DESC, tag, topic LIMIT %d", messagesTable, inTimeRange("appended",
-				"tags"),
-				q.Limit), args...)
+			found.Tags, err = s.findTags(ctx, q)
 			return err
 		},
 		func(ctx context.Context) (err error) {
@@ -66,21 +58,12 @@ func (s *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts
 			return err
 		},
 		func(ctx context.Context) (err error) {
-			if !number.MatchString(q.Text) {
-				return nil
+			if number.MatchString(q.Text) {
+				found.Guessed, err = s.guessKeys(ctx, q)
 			}
-			found.Guessed, err = s.guessKeys(ctx, args)
-			if err != nil || len(found.Guessed) == 0 {
-				return err
+			if err == nil && len(found.Guessed) > 0 {
+				sent, err = s.findSent(ctx, q, found.Guessed)
 			}
-			places, err := s.placesOfKeys(ctx, found.Guessed, q.FromMicros, q.ToMicros)
-			if err != nil {
-				return err
-			}
-			sent, err = s.keys(ctx, "'"+trail.KeySent+"'", fmt.Sprintf(
-				"SELECT arrayJoin(keys) AS key, topic, appended AS at, '' AS text FROM %s WHERE hasAny(keys, {guessed:Array(String)}) AND %s AND %s",
-				messagesTable, places.SQL, inTimeRange("appended", "from")), "has({guessed:Array(String)}, key)", q.Limit,
-				append(slices.Clone(args), arg("guessed", found.Guessed)))
 			return err
 		},
 	})
@@ -93,26 +76,118 @@ func (s *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts
 	return found, err
 }
 
-const contains = "positionCaseInsensitiveUTF8(key, {text:String}) > 0"
+// containsText returns the test for the keys that contain a text in any letter case.
+func containsText(text string) expr.Predicate {
+	lower := strings.ToLower(text)
+	return expr.Predicate{SQL: "positionCaseInsensitiveUTF8(k, " + expr.Quote(text) + ") > 0",
+		Holds: func(k string) bool { return strings.Contains(strings.ToLower(k), lower) }}
+}
 
-// keys returns the matching keys, newest first. rows is a subquery with the columns key, topic, at and text, which is
-// the condition on those rows, and how is the SQL expression for FoundKey.How.
-func (s *Reader) keys(ctx context.Context, how, rows, which string, limit int, args []any) ([]trail.FoundKey, error) {
-	return collect(ctx, s, func(rows driver.Rows) (k trail.FoundKey, err error) {
-		err = rows.Scan(&k.Key, &k.How, &k.Topic, &k.AtMicros, &k.Text)
-		return k, err
-	}, fmt.Sprintf("SELECT key, %s, argMax(topic, at), %s AS newest, argMax(text, at) FROM (%s) WHERE %s GROUP BY key ORDER BY newest DESC, key LIMIT %d",
-		how, micros("max(at)"), rows, which, limit), args...)
+// contains is like containsText for an expression.
+func contains(t expr.Text, text string) expr.Bool {
+	return t.Test("positionCaseInsensitiveUTF8($1, "+expr.Quote(text)+") > 0", containsText(text).Holds)
+}
+
+// A keySource describes the rows in which findKeys searches.
+type keySource struct {
+	rows        scan
+	keys        expr.TextList // the matching ones
+	how         string        // trail.KeyRetried becomes trail.KeyDead for a key that is in a dead-letter topic
+	topic, text expr.Text     // text may be the zero value
+}
+
+// findKeys returns the first matching keys, newest first.
+func (s *Reader) findKeys(ctx context.Context, limit int, source keySource) ([]trail.FoundKey, error) {
+	var keys []string
+	var row trail.FoundKey
+	var dead bool
+	var all fold[string, trail.FoundKey]
+	at, key := source.rows.table.at, source.keys.Each(&keys)
+	ofNewest := "argMax($1, " + string(at) + ")"
+	outputs := []expr.Output{key, at.Max(&row.AtMicros), source.topic.To(&row.Topic).As(ofNewest)}
+	if source.text.SQL != "" {
+		outputs = append(outputs, source.text.To(&row.Text).As(ofNewest))
+	}
+	if source.how == trail.KeyRetried {
+		outputs = append(outputs, inDeadTopic.To(&dead).As("max($1)"))
+	}
+	err := s.each(ctx, source.rows.best(limit, "max("+string(at)+") DESC, "+key.SQL), func() {
+		for _, key := range keys {
+			k := all.at(key, func() trail.FoundKey { return trail.FoundKey{Key: key, How: source.how} })
+			if row.AtMicros > k.AtMicros {
+				k.AtMicros, k.Topic, k.Text = row.AtMicros, row.Topic, row.Text
+			}
+			if dead {
+				k.How = trail.KeyDead
+			}
+		}
+	}, outputs...)
+	slices.SortFunc(all.values, func(a, b trail.FoundKey) int {
+		return cmp.Or(cmp.Compare(b.AtMicros, a.AtMicros), cmp.Compare(a.Key, b.Key))
+	})
+	return all.values[:min(len(all.values), limit)], err
+}
+
+// findSent is like findKeys for whole keys, which it looks up in the index.
+func (s *Reader) findSent(ctx context.Context, q trail.FindQuery, keys []string) ([]trail.FoundKey, error) {
+	places, err := s.placesOfKeys(ctx, keys, q.FromMicros, q.ToMicros)
+	if err != nil {
+		return nil, err
+	}
+	listed := expr.Predicate{SQL: "k IN " + expr.List(keys), Holds: func(key string) bool { return slices.Contains(keys, key) }}
+	rows := messageRows.between(q.FromMicros, q.ToMicros, col.Keys.Any("hasAny($1, "+expr.Array(keys)+")", listed.Holds)).narrowed(places)
+	return s.findKeys(ctx, q.Limit, keySource{how: trail.KeySent, rows: rows, keys: col.Keys.List().Filter(listed), topic: col.Topic})
+}
+
+// findTags returns the matching tags, the most frequent first.
+func (s *Reader) findTags(ctx context.Context, q trail.FindQuery) ([]trail.FoundTag, error) {
+	var tag trail.FoundTag
+	var n int64
+	counts := map[trail.FoundTag]int64{}
+	tagged := messageRows.between(max(q.FromMicros, q.ToMicros-trail.TagsMicros), q.ToMicros, contains(col.Tag, q.Text))
+	err := s.each(ctx, tagged.best(q.Limit, "count() DESC, tag, topic"), func() { counts[tag] += n },
+		col.Tag.To(&tag.Tag), col.Topic.To(&tag.Topic), expr.Count(&n))
+	all := slices.SortedFunc(maps.Keys(counts), func(a, b trail.FoundTag) int {
+		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a.Tag, b.Tag), cmp.Compare(a.Topic, b.Topic))
+	})
+	return append([]trail.FoundTag{}, all[:min(len(all), q.Limit)]...), err
+}
+
+// A keyShape is what surrounds the only number in a key.
+type keyShape struct{ prefix, suffix string }
+
+func shapeOfKey(key string) (_ keyShape, ok bool) {
+	const digits = "0123456789"
+	start := strings.IndexAny(key, digits)
+	if start < 0 {
+		return keyShape{}, false
+	}
+	shape := keyShape{key[:start], strings.TrimLeft(key[start:], digits)}
+	short := utf8.RuneCountInString(shape.prefix) <= maxAffixRunes && utf8.RuneCountInString(shape.suffix) <= maxAffixRunes
+	return shape, short && !strings.ContainsAny(shape.suffix, digits)
 }
 
 // guessKeys builds candidate keys by inserting the search number into the patterns of recent keys.
-func (s *Reader) guessKeys(ctx context.Context, args []any) ([]string, error) {
-	return collect(ctx, s, func(rows driver.Rows) (key string, err error) {
-		err = rows.Scan(&key)
-		return key, err
-	},
-		fmt.Sprintf("SELECT concat(shape[1], {text:String}, shape[2]) FROM (SELECT %s AS shape FROM"+
-			" (SELECT arrayJoin(keys) AS key FROM %s WHERE %s AND NOT startsWith(topic, 'RMQ_SYS_') LIMIT 500 BY topic))"+
-			" WHERE length(shape) = 2 GROUP BY shape ORDER BY count() DESC, shape LIMIT %d", shapeOf, messagesTable,
-			inTimeRange("appended", "shapes"), maxShapes), args...)
+func (s *Reader) guessKeys(ctx context.Context, q trail.FindQuery) ([]string, error) {
+	var topic string
+	var keys []string
+	read, counts := map[string]int{}, map[keyShape]int{}
+	rows := messageRows.between(q.ToMicros-shapesSpan.Microseconds(), q.ToMicros, expr.Not(col.Topic.HasPrefix("RMQ_SYS_")), hasKeys).streamed()
+	rows.storedLimit = fmt.Sprint(keysOfTopic, " BY topic")
+	err := s.each(ctx, rows, func() {
+		for _, key := range keys[:min(len(keys), keysOfTopic-read[topic])] {
+			read[topic]++
+			if shape, ok := shapeOfKey(key); ok {
+				counts[shape]++
+			}
+		}
+	}, col.Topic.To(&topic), col.Keys.To(&keys))
+	shapes := slices.SortedFunc(maps.Keys(counts), func(a, b keyShape) int {
+		return cmp.Or(counts[b]-counts[a], cmp.Compare(a.prefix, b.prefix), cmp.Compare(a.suffix, b.suffix))
+	})
+	guessed := []string{}
+	for _, shape := range shapes[:min(len(shapes), maxShapes)] {
+		guessed = append(guessed, shape.prefix+q.Text+shape.suffix)
+	}
+	return guessed, err
 }

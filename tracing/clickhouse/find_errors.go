@@ -3,10 +3,12 @@ package clickhouse
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -14,28 +16,63 @@ import (
 // maxErrorExamples limits the messages that findErrors reads, one for each error, topic and group.
 const maxErrorExamples = 100
 
-// The SQL for the text in which an error is searched. Of a masked error, only the types are visible.
-const (
-	wholeErrorText = `replaceAll(concat(error_type, ': ', if(error_message = '', error_detail, error_message)), '\n', ' ')`
-	errorTypesText = `concat(error_type, ' ', extract(error_message, '(?s).*\nCaused by: ([^ :\n]+)'))`
+// lastCause matches the type of the root cause in an error's message.
+var lastCause = regexp.MustCompile(`(?s).*\nCaused by: ([^ :\n]+)`)
+
+// The text in which an error is searched. Of a masked error, only the types are visible.
+var (
+	wholeErrorText = col.ErrorType.With(expr.IfText(col.ErrorMessage.Is(""), col.ErrorDetail, col.ErrorMessage), `replaceAll(concat($1, ': ', $2), '\n', ' ')`,
+		func(kind, message string) string { return strings.ReplaceAll(kind+": "+message, "\n", " ") })
+	errorTypesText = col.ErrorType.With(col.ErrorMessage, "concat($1, ' ', extract($2, "+expr.Quote(lastCause.String())+"))",
+		func(kind, message string) string {
+			if cause := lastCause.FindStringSubmatch(message); cause != nil {
+				return kind + " " + cause[1]
+			}
+			return kind + " "
+		})
 )
+
+// searchedErrorText returns the part of the errors in a scan that the user may search. A match alone would reveal a masked text.
+func (s *Reader) searchedErrorText(ctx context.Context, failures scan) (expr.Text, error) {
+	if s.scope.HidesErrors == nil {
+		return wholeErrorText, nil
+	}
+	var topic string
+	topics := map[string]bool{}
+	err := s.ofReports().each(ctx, failures, func() { topics[topic] = true }, col.Topic.To(&topic), expr.Count(new(int64)))
+	unmasked := slices.DeleteFunc(slices.Sorted(maps.Keys(topics)), s.scope.HidesErrors)
+	return expr.IfText(emptyOrIn(col.Topic, unmasked), wholeErrorText, errorTypesText), err
+}
+
+// examplesOfErrors returns the newest message of each error, topic and group in a scan, up to maxErrorExamples.
+func (s *Reader) examplesOfErrors(ctx context.Context, failures scan) (ids []string, err error) {
+	type example struct {
+		id string
+		at int64
+	}
+	var kind [3]string
+	var e example
+	var newest fold[[3]string, example]
+	err = s.ofReports().each(ctx, failures.best(maxErrorExamples, "max(recorded) DESC"), func() {
+		if known := newest.at(kind, zero); e.at >= known.at {
+			*known = e
+		}
+	}, col.ErrorID.To(&kind[0]), col.Topic.To(&kind[1]), col.Group.To(&kind[2]), col.ID.To(&e.id).As("argMax($1, recorded)"), col.Recorded.Max(&e.at))
+	slices.SortFunc(newest.values, func(a, b example) int { return cmp.Compare(b.at, a.at) })
+	for _, e := range newest.values[:min(len(newest.values), maxErrorExamples)] {
+		ids = append(ids, e.id)
+	}
+	return ids, err
+}
 
 // findErrors returns the errors whose type or message contains a text, the most recent first.
 func (s *Reader) findErrors(ctx context.Context, q trail.FindQuery) ([]trail.FoundError, error) {
-	failures := fmt.Sprintf("%s WHERE failed = 1 AND %s", tableParam(AttemptsTable), between("recorded", q.FromMicros, q.ToMicros))
-	searched := wholeErrorText
-	if hides := s.scope.HidesErrors; hides != nil { // a match alone would reveal a masked text
-		var topics []string
-		if err := s.queryStored(ctx, scanningInto(&topics, scanText), "SELECT DISTINCT toString(topic) FROM "+failures); err != nil {
-			return nil, err
-		}
-		unmasked := append(slices.DeleteFunc(topics, hides), "")
-		searched = fmt.Sprintf("if(topic IN %s, %s, %s)", expr.List(unmasked), wholeErrorText, errorTypesText)
+	failures := attemptRows.between(q.FromMicros, q.ToMicros, hasError)
+	searched, err := s.searchedErrorText(ctx, failures)
+	if err != nil {
+		return nil, err
 	}
-	var ids []string
-	err := s.queryStored(ctx, scanningInto(&ids, scanText), fmt.Sprintf("SELECT argMax(id, recorded) FROM %s AND"+
-		" positionCaseInsensitiveUTF8(%s, {text:String}) > 0 GROUP BY error_id, topic, group_name ORDER BY max(recorded) DESC LIMIT %d",
-		failures, searched, maxErrorExamples), arg("text", q.Text))
+	ids, err := s.examplesOfErrors(ctx, failures.and(contains(searched, q.Text)))
 	if err != nil {
 		return nil, err
 	}

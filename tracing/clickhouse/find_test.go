@@ -10,8 +10,9 @@ import (
 )
 
 // Users often remember an order number but not the whole key.
-func TestFindPartial(t *testing.T) {
-	s := openPooled(t)
+func TestFindPartial(t *testing.T) { inEachStore(t, testFindPartial) }
+
+func testFindPartial(t *testing.T, s *Reader) {
 	write(t, s, "t", func(b trail.Sink) {
 		add := func(i int, topic, origin, tag string, keys ...string) {
 			m := testMessage(i)

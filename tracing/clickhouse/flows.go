@@ -26,7 +26,7 @@ const (
 // incomingTrace is the trace ID that a message has brought, or "".
 var incomingTrace = col.TraceIn.Map("if(empty($1), '', lower(hex($1)))", hexUnlessZero)
 
-func flowFields(m *trail.Message, keys expr.Texts) []expr.Output {
+func flowFields(m *trail.Message, keys expr.TextList) []expr.Output {
 	return []expr.Output{col.ID.To(&m.ID), col.Topic.To(&m.Topic), col.Tag.To(&m.Tag), keys.To(&m.Keys), incomingTrace.To(&m.TraceIn),
 		col.Broker.To(&m.Broker), col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position),
 		col.Appended.To(&m.AppendedMicros), col.Born.To(&m.BornMicros), col.Timing.To(&m.Timing), col.RealTopic.To(&m.RealTopic), col.Type.To(&m.Type),
@@ -64,7 +64,7 @@ func (s *Reader) SampleKeys(ctx context.Context, from, to int64, oneIn map[strin
 	q := messageRows.between(from, to, expr.Or(sampled...)).streamed()
 	q.storedLimit = fmt.Sprint(maxRepeatsOfKey, " BY topic, real_topic, tag, keys, trace_in")
 	var m trail.Message
-	return s.read(ctx, q, func() error { return visit(&m) }, flowFields(&m, col.Keys)...)
+	return s.read(ctx, q, func() error { return visit(&m) }, allFlowFields(&m)...)
 }
 
 // Handlings implements trail.Flows.
@@ -87,27 +87,39 @@ func (s *Reader) Redeliveries(ctx context.Context, from, to int64, topics []stri
 	return s.each(ctx, copies.streamed(), func() { visit(&m) }, col.ID.To(&m.ID), col.Topic.To(&m.Topic), col.PopGroup.To(&m.PopGroup))
 }
 
-// expectedKeys returns the SQL for the list of a message's keys that a follow-up applies to.
-func expectedKeys(f *trail.FollowUp) string { return followedAmong(f, string(col.Keys)) }
+// expectedKeys returns the list of a message's keys that a follow-up applies to.
+func expectedKeys(f *trail.FollowUp) expr.TextList { return followedAmong(f, col.Keys.List()) }
 
 // carriedKeys is like expectedKeys for a later step's message. The list has each form that a key can have had.
-func carriedKeys(f *trail.FollowUp) string {
-	lists := []string{string(col.Keys)}
-	for _, c := range f.Changes {
-		if c.Shift == 0 {
-			lists = append(lists, fmt.Sprintf("arrayMap(k -> concat(%s, substring(k, %d)), arrayFilter(k -> startsWith(k, %s), keys))",
-				expr.Quote(c.From), len(c.To)+1, expr.Quote(c.To)))
-		}
+func carriedKeys(f *trail.FollowUp) expr.TextList {
+	changes := slices.DeleteFunc(slices.Clone(f.Changes), func(c trail.PrefixChange) bool { return c.Shift != 0 })
+	lists := []string{"$1"}
+	for _, c := range changes {
+		lists = append(lists, fmt.Sprintf("arrayMap(k -> concat(%s, substring(k, %d)), arrayFilter(k -> startsWith(k, %s), $1))",
+			expr.Quote(c.From), len(c.To)+1, expr.Quote(c.To)))
 	}
-	return followedAmong(f, "arrayConcat("+strings.Join(lists, ", ")+")")
+	return followedAmong(f, col.Keys.List().Map("arrayConcat("+strings.Join(lists, ", ")+")", func(keys []string) []string {
+		forms := slices.Clip(keys)
+		for _, c := range changes {
+			for _, key := range keys {
+				if stem, changed := strings.CutPrefix(key, c.To); changed {
+					forms = append(forms, c.From+stem)
+				}
+			}
+		}
+		return forms
+	}))
 }
 
-func followedAmong(f *trail.FollowUp, keys string) string {
+var notEmpty = expr.Predicate{SQL: "k != ''", Holds: func(key string) bool { return key != "" }}
+
+func followedAmong(f *trail.FollowUp, keys expr.TextList) expr.TextList {
 	switch {
 	case f.ByTrace:
-		return "arrayFilter(k -> k != '', [" + incomingTrace.SQL + "])"
+		return incomingTrace.Alone().Filter(notEmpty)
 	case f.KeyPrefix != "":
-		return "arrayFilter(k -> startsWith(k, " + expr.Quote(f.KeyPrefix) + "), " + keys + ")"
+		return keys.Filter(expr.Predicate{SQL: "startsWith(k, " + expr.Quote(f.KeyPrefix) + ")",
+			Holds: func(key string) bool { return strings.HasPrefix(key, f.KeyPrefix) }})
 	}
 	return keys
 }
@@ -130,27 +142,59 @@ func followUpRows(f *trail.FollowUp, from int64) scan {
 	return messageRows.between(from-trail.FollowUpLead.Microseconds(), cmp.Or(f.UntilMicros, recent.Never), expr.Or(sent...))
 }
 
-// followUpTest returns the SQL for a message's expected keys k that pass a test, and for the condition that a key has a
-// follow-up. A follow-up counts once it has been sent, even if it has not been delivered.
-func followUpTest(f *trail.FollowUp, from int64, test string) (keys, isFollowed string) {
-	keys = fmt.Sprintf("arrayFilter(k -> %s, %s)", test, expectedKeys(f))
-	carried, followUps := fmt.Sprintf("arrayFilter(k -> %s, %s)", test, carriedKeys(f)), followUpRows(f, from)
-	return keys, fmt.Sprintf("cityHash64(k) GLOBAL IN (SELECT cityHash64(arrayJoin(%s)) FROM %s WHERE %s)", carried, messagesTable, followUps.condition().SQL)
+// hasFollowUp returns the test for the keys that have a follow-up. It applies only to those for which checked holds. A follow-up counts
+// once it has been sent, even if it has not been delivered. s must be steady.
+func (s *Reader) hasFollowUp(ctx context.Context, f *trail.FollowUp, from int64, checked expr.Predicate) (followed expr.Predicate, err error) {
+	carried, followUps := carriedKeys(f).Filter(checked), followUpRows(f, from)
+	followed.SQL = fmt.Sprintf("cityHash64(k) GLOBAL IN (SELECT cityHash64(arrayJoin(%s)) FROM %s WHERE %s)", carried.SQL, messagesTable,
+		followUps.condition().SQL)
+	if s.memory == nil {
+		return followed, nil
+	}
+	var keys []string
+	hashes := map[uint64]bool{}
+	followed.Holds = func(key string) bool { return hashes[trail.KeyHash(key)] }
+	return followed, s.each(ctx, followUps, func() {
+		for _, key := range keys {
+			hashes[trail.KeyHash(key)] = true
+		}
+	}, carried.To(&keys))
 }
 
-// withoutFollowUp returns the SQL condition for the messages of a selection of which no key has a follow-up. Replaying a message with
-// one that has could repeat its effect. It fails if the follow-up has never happened, because a wrong name would select every message.
-func (s *Reader) withoutFollowUp(ctx context.Context, sel *trail.Selection) (string, error) {
-	from := sel.Query.FromMicros
-	keys, isFollowed := followUpTest(sel.Unfollowed, from, "k != ''")
-	followed := fmt.Sprintf("arrayExists(k -> %s, %s)", isFollowed, keys)
-	example := messageRows.since(from-trail.FollowUpLead.Microseconds(), col.Topic.In(sel.Topics...), expr.OnServer(followed))
-	found := false
-	err := s.each(ctx, example.first(1, order{}), func() { found = true }, col.Appended.To(new(int64)))
-	if err == nil && !found {
-		err = trail.ErrNeverFollowed
+// withoutFollowUp returns the condition for the messages of a selection of which no key has a follow-up, if it selects those. Replaying a
+// message with one that has could repeat its effect. It fails if the follow-up has never happened, because a wrong name would select
+// every message.
+func (s *Reader) withoutFollowUp(ctx context.Context, sel *trail.Selection) (expr.Bool, error) {
+	if sel.Unfollowed == nil {
+		return expr.True, nil
 	}
-	return fmt.Sprintf("notEmpty(%s) AND NOT %s", keys, followed), asLimitError(err)
+	from, keys := sel.Query.FromMicros, expectedKeys(sel.Unfollowed).Filter(notEmpty)
+	isFollowed, err := s.hasFollowUp(ctx, sel.Unfollowed, from, notEmpty)
+	if err != nil {
+		return expr.False, err
+	}
+	followed, found := keys.Any(isFollowed), false
+	example := messageRows.since(from-trail.FollowUpLead.Microseconds(), col.Topic.In(sel.Topics...), followed)
+	err = s.each(ctx, example.first(1, order{}), func() { found = true }, col.Appended.To(new(int64)))
+	if err != nil || !found {
+		return expr.False, cmp.Or(asLimitError(err), trail.ErrNeverFollowed)
+	}
+	// The acknowledged copy may be a retry, which is stored later.
+	originals := messageRows.between(from, sel.StoredToMicros, col.Topic.In(sel.Topics...))
+	ofOriginal, err := s.joined("id GLOBAL IN ("+originals.sql(col.ID.To(new(string)))+")", func() (expr.Bool, error) { return s.withIDOf(ctx, originals) })
+	return expr.And(col.Appended.From(from), ofOriginal, keys.NotEmpty(), expr.Not(followed)), err
+}
+
+// checkedKeys returns the test for the keys that a query checks.
+func checkedKeys(q *trail.UnfollowedQuery) expr.Predicate {
+	if len(q.Keys) == 0 {
+		parts := max(q.Parts, 1)
+		return expr.Predicate{SQL: fmt.Sprintf("cityHash64(k) %% %d = %d", parts, q.Part),
+			Holds: func(key string) bool { return trail.KeyHash(key)%parts == q.Part }}
+	}
+	listed := setOf(q.Keys)
+	return expr.Predicate{SQL: "reinterpretAsInt64(cityHash64(k)) IN " + expr.NumberList(hashesOf(q.Keys, cityHash)),
+		Holds: func(key string) bool { return listed[key] }}
 }
 
 // Unfollowed implements trail.Flows.
@@ -158,20 +202,19 @@ func (s *Reader) Unfollowed(ctx context.Context, q trail.UnfollowedQuery, visit 
 	if q.ByID() {
 		return s.unfollowedIDs(ctx, &q, visit)
 	}
-	test := fmt.Sprintf("cityHash64(k) %% %d = %d", max(q.Parts, 1), q.Part)
-	if len(q.Keys) > 0 {
-		hashes := make([]int64, len(q.Keys))
-		for i, key := range q.Keys {
-			hashes[i] = int64(trail.KeyHash(key))
-		}
-		test = "reinterpretAsInt64(cityHash64(k)) IN " + expr.NumberList(hashes)
-	}
-	keys, isFollowed := followUpTest(&q.FollowUp, q.FromMicros, test)
-	keys = fmt.Sprintf("arrayFilter(k -> NOT (%s), %s)", isFollowed, keys)
-	stopped := messageRows.between(q.FromMicros, q.ToMicros, inSteps(q.Step), expr.OnServer("notEmpty("+keys+")"))
 	// The follow-ups may be newer than the range, so all rows must be in the store.
-	s = s.onlyStored()
+	s, err := s.onlyStored().steady(ctx)
+	if err != nil {
+		return err
+	}
+	checked := checkedKeys(&q)
+	isFollowed, err := s.hasFollowUp(ctx, &q.FollowUp, q.FromMicros, checked)
+	if err != nil {
+		return err
+	}
+	keys := expectedKeys(&q.FollowUp).Filter(checked).Filter(isFollowed.Not())
+	stopped := messageRows.between(q.FromMicros, q.ToMicros, inSteps(q.Step), keys.NotEmpty())
 	var m trail.Message
-	err := s.read(ctx, stopped.streamed(), func() error { return visit(&m) }, flowFields(&m, expr.Texts(keys))...)
+	err = s.read(ctx, stopped.streamed(), func() error { return visit(&m) }, flowFields(&m, keys)...)
 	return asLimitError(err)
 }

@@ -34,7 +34,7 @@ func briefFields(m *trail.Message) []expr.Output {
 		col.Keys.To(&m.Keys), col.Appended.To(&m.AppendedMicros)}
 }
 
-func allFlowFields(m *trail.Message) []expr.Output { return flowFields(m, col.Keys) }
+func allFlowFields(m *trail.Message) []expr.Output { return flowFields(m, col.Keys.List()) }
 
 // streamWithIDs visits the messages of a scan with some of their fields, and their IDs.
 func (s *Reader) streamWithIDs(ctx context.Context, q scan, fields func(*trail.Message) []expr.Output, visit func(*trail.Message) error) error {
@@ -158,9 +158,12 @@ func (s *Reader) unfollowedIDs(ctx context.Context, q *trail.UnfollowedQuery, vi
 	isChecked := func(hash int64) bool {
 		return uint64(hash)%max(q.Parts, 1) == q.Part && (q.Hashes == nil || q.Hashes[hash])
 	}
-	s = s.onlyStored() // as for keys
+	s, err := s.onlyStored().steady(ctx) // as for keys
+	if err != nil {
+		return err
+	}
 	var followed, carried []int64
-	err := s.streamWithIDs(ctx, followUpRows(&q.FollowUp, q.FromMicros), briefFields, func(m *trail.Message) error {
+	err = s.streamWithIDs(ctx, followUpRows(&q.FollowUp, q.FromMicros), briefFields, func(m *trail.Message) error {
 		carried = q.Carried(carried[:0], m, h)
 		for _, hash := range carried {
 			if isChecked(hash) {
@@ -232,6 +235,12 @@ func compareSightings(a, b sighting) int {
 	return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.atMicros, b.atMicros))
 }
 
+// isSighted reports whether some sorted sightings have a value from one time up to and including another.
+func isSighted(all []sighting, hash, from, to int64) bool {
+	i, _ := slices.BinarySearchFunc(all, sighting{hash, from}, compareSightings)
+	return i < len(all) && all[i].hash == hash && all[i].atMicros <= to
+}
+
 // sightings returns the values of the later steps' messages in a time range, sorted.
 func (s *Reader) sightings(ctx context.Context, f *trail.FollowUp, from, to int64) (all []sighting, err error) {
 	var carried []int64
@@ -259,15 +268,14 @@ func (s *Reader) unmatchedIDs(ctx context.Context, q trail.DeadlineQuery, f *tra
 	if h == nil {
 		return out, trail.ErrNoIDIndex
 	}
-	s = s.onlyStored()
+	s, err = s.onlyStored().steady(ctx)
+	if err != nil {
+		return out, err
+	}
 	out.Coverage = s.Coverage(ctx, q.FromMicros-2*q.WithinMicros, q.ToMicros) // first, as in misses
 	later, err := s.sightings(ctx, f, q.FromMicros-2*q.WithinMicros, q.ToMicros+1)
 	if err != nil {
 		return out, err
-	}
-	isSeen := func(hash, from, to int64) bool {
-		i, _ := slices.BinarySearchFunc(later, sighting{hash, from}, compareSightings)
-		return i < len(later) && later[i].hash == hash && later[i].atMicros <= to
 	}
 	fields := func(m *trail.Message) []expr.Output { return append(briefFields(m), col.ID.To(&m.ID)) }
 	counted, minutes := map[uint64]bool{}, map[int64]trail.MissCount{}
@@ -280,13 +288,13 @@ func (s *Reader) unmatchedIDs(ctx context.Context, q trail.DeadlineQuery, f *tra
 		if counted[id] = true; len(counted) > maxJoinedValues {
 			return errTooManyValues
 		}
-		isMissed := slices.ContainsFunc(values, func(v trail.Value) bool { return !isSeen(v.Hash, m.AppendedMicros-q.WithinMicros, deadline) })
+		isMissed := slices.ContainsFunc(values, func(v trail.Value) bool { return !isSighted(later, v.Hash, m.AppendedMicros-q.WithinMicros, deadline) })
 		minute := deadline / minuteMicros * minuteMicros
 		c := minutes[minute]
 		switch {
 		case len(values) == 0:
 			out.Unchecked++
-		case isMissed && (m.AppendedMicros <= q.UncertainUntilMicros || isSeen(anyValue, m.AppendedMicros, deadline)):
+		case isMissed && (m.AppendedMicros <= q.UncertainUntilMicros || isSighted(later, anyValue, m.AppendedMicros, deadline)):
 			out.Uncertain++
 		case isMissed:
 			c.Total, c.Missed = c.Total+1, c.Missed+1

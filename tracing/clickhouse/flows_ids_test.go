@@ -34,8 +34,10 @@ func writeKeylessFlow(t *testing.T, s *Reader) (unbooked []string) {
 }
 
 // A list of stopped keys, its replay and an alert rule select the same messages.
-func TestFollowUpsByBusinessID(t *testing.T) {
-	s, ctx := openPooled(t), t.Context()
+func TestFollowUpsByBusinessID(t *testing.T) { inEachStore(t, testFollowUpsByBusinessID) }
+
+func testFollowUpsByBusinessID(t *testing.T, s *Reader) {
+	ctx := t.Context()
 	want := writeKeylessFlow(t, s)
 	f := trail.FollowUp{In: []trail.FlowStep{{Topic: "bookings"}}, Fields: []string{trail.KeyField, "orderSn"}, NextFields: []string{"order_no"}}
 	unfollowed := func(r trail.Flows, f trail.FollowUp, parts uint64, wholly bool) (ids []string, err error) {
@@ -86,8 +88,9 @@ func TestFollowUpsByBusinessID(t *testing.T) {
 	}
 }
 
-func TestTheSampleOfBusinessIDs(t *testing.T) {
-	s := openPooled(t)
+func TestTheSampleOfBusinessIDs(t *testing.T) { inEachStore(t, testTheSampleOfBusinessIDs) }
+
+func testTheSampleOfBusinessIDs(t *testing.T, s *Reader) {
 	writeKeylessFlow(t, s)
 	got := map[string]bool{}
 	q := trail.IDSample{FromMicros: at, ToMicros: at + second, OneIn: map[string]uint64{"orders": 4}, Keys: []string{"SN1002", "SN1004"}}

@@ -32,8 +32,10 @@ func writeChangedKeys(t *testing.T, s *Reader) (unpaid []string) {
 	return unpaid
 }
 
-func TestFollowUpsWithAnotherPrefix(t *testing.T) {
-	s, ctx := openPooled(t), t.Context()
+func TestFollowUpsWithAnotherPrefix(t *testing.T) { inEachStore(t, testFollowUpsWithAnotherPrefix) }
+
+func testFollowUpsWithAnotherPrefix(t *testing.T, s *Reader) {
+	ctx := t.Context()
 	want := writeChangedKeys(t, s)
 	f := trail.FollowUp{In: []trail.FlowStep{{Topic: "payments"}}, KeyPrefix: "it's-", Changes: trail.PrefixChanges{{From: "it's-", To: "v2:支付"}}}
 	var listed, replayed []string
@@ -55,8 +57,9 @@ func TestFollowUpsWithAnotherPrefix(t *testing.T) {
 	}
 }
 
-func TestTheStoreFindsTheFormsOfAKey(t *testing.T) {
-	s := openPooled(t)
+func TestTheStoreFindsTheFormsOfAKey(t *testing.T) { inEachStore(t, testTheStoreFindsTheFormsOfAKey) }
+
+func testTheStoreFindsTheFormsOfAKey(t *testing.T, s *Reader) {
 	writeChangedKeys(t, s)
 	var keys []string
 	visit := func(m *trail.Message) error { keys = append(keys, m.Keys...); return nil }

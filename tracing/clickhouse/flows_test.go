@@ -39,8 +39,10 @@ func writeFlow(t *testing.T, s *Reader) (unbooked []string) {
 }
 
 // A list of stopped keys, its replay and an alert rule select the same messages.
-func TestFollowUps(t *testing.T) {
-	s, ctx := openPooled(t), t.Context()
+func TestFollowUps(t *testing.T) { inEachStore(t, testFollowUps) }
+
+func testFollowUps(t *testing.T, s *Reader) {
+	ctx := t.Context()
 	want, r := writeFlow(t, s), s.Read(trail.Everything)
 	booked := []trail.FlowStep{{Topic: "bookings", Tag: "booked"}}
 	idsOf := func(all []trail.Message, err error) (ids []string) {
@@ -86,7 +88,10 @@ func TestFollowUps(t *testing.T) {
 }
 
 func TestAReplayDoesNotRepeatWhatWasFollowedUp(t *testing.T) {
-	s := openPooled(t)
+	inEachStore(t, testAReplayDoesNotRepeatWhatWasFollowedUp)
+}
+
+func testAReplayDoesNotRepeatWhatWasFollowedUp(t *testing.T, s *Reader) {
 	unbooked := writeFlow(t, s)
 	write(t, s, "scheduled", func(sink trail.Sink) {
 		sink.Message(&trail.StoredMessage{Message: trail.Message{ID: "S", Topic: trail.WheelTopic, RealTopic: "bookings", Tag: "booked", Timing: "parked",
@@ -105,8 +110,9 @@ func TestAReplayDoesNotRepeatWhatWasFollowedUp(t *testing.T) {
 	}
 }
 
-func TestTrafficKnowsWhenItStarted(t *testing.T) {
-	s := openPooled(t)
+func TestTrafficKnowsWhenItStarted(t *testing.T) { inEachStore(t, testTrafficKnowsWhenItStarted) }
+
+func testTrafficKnowsWhenItStarted(t *testing.T, s *Reader) {
 	writeFlow(t, s)
 	for from, want := range map[int64]int64{at - 60*second: at, at + second: at + second - 1} {
 		if got, err := s.Traffic(t.Context(), from, at+60*second); err != nil || got.FirstMicros != want {
@@ -116,7 +122,10 @@ func TestTrafficKnowsWhenItStarted(t *testing.T) {
 }
 
 func TestTheSampleOfKeysIsTheSameInEveryTopic(t *testing.T) {
-	s := openPooled(t)
+	inEachStore(t, testTheSampleOfKeysIsTheSameInEveryTopic)
+}
+
+func testTheSampleOfKeysIsTheSameInEveryTopic(t *testing.T, s *Reader) {
 	writeFlow(t, s)
 	for name, c := range map[string]struct {
 		scope  trail.Scope

@@ -54,6 +54,7 @@ type view struct {
 	at     int64        // when it was taken, in Unix microseconds
 	recent *recent.Rows // nil if the store has all those rows
 	recent.Missing
+	memory *memorySnapshot // set for a store in memory, all of whose rows are in recent
 
 	holders Holders
 	writing sync.Mutex // held while the unwritten rows of recent are written
@@ -109,6 +110,8 @@ func (v *view) replaces(earlier *view) bool {
 		return true
 	case v.ShippedToMicros < earlier.ShippedToMicros:
 		return false
+	case v.memory != nil:
+		return v.memory.dropped == earlier.memory.dropped
 	case len(earlier.recent.Unwritten) == 0 || earlier.needsStore.Load():
 		return true
 	}
@@ -120,6 +123,9 @@ const flushQuery = "SELECT dummy FROM system.one"
 
 // takeView gets the shippers' rows from their memory, if that is wanted and possible. Otherwise it has them written.
 func (s *Reader) takeView(ctx context.Context, fromMemory bool) (_ *view, err error) {
+	if s.memory != nil {
+		return s.takeMemoryView(ctx), nil
+	}
 	store, v := s.target(ctx), &view{}
 	if h := store.holders.Load(); h != nil {
 		v.holders = *h
@@ -169,6 +175,9 @@ func (v *view) writeHeld(ctx context.Context) error {
 // part costs more than scanning its rows in memory. Where possible it is aligned to trail.CellMicros, so that the
 // stored rows can be read from projections.
 func (v *view) cut(t *heldTable) int64 {
+	if v.memory != nil {
+		return beginning
+	}
 	if v.recent == nil {
 		return recent.Never
 	}
@@ -181,6 +190,9 @@ func (v *view) cut(t *heldTable) int64 {
 
 // storedUntil returns a time before which the store has all the view's rows of a table.
 func (v *view) storedUntil(t *heldTable) int64 {
+	if v.memory != nil {
+		return beginning
+	}
 	if v.recent == nil {
 		return recent.Never
 	}

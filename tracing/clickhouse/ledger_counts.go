@@ -28,9 +28,12 @@ func ledgerArgs(q trail.LedgerQuery, spans ...trail.Span) []any {
 
 const isDeadLetter = "startsWith(topic, '" + trail.DeadPrefix + "')"
 
+// maxChainAttempts is the most attempts that a regular chain has.
+const maxChainAttempts = 60
+
 // chainsSQL checks that a message's attempts are numbered from 1 to n by setting one bit for each.
 var chainsSQL = `
-SELECT toInt64(count()), toInt64(countIf(dead)), toInt64(countIf(odd OR n > 60 OR bitCount(attempts) != n OR highest != n)),
+SELECT toInt64(count()), toInt64(countIf(dead)), toInt64(countIf(odd OR n > ` + strconv.Itoa(maxChainAttempts) + ` OR bitCount(attempts) != n OR highest != n)),
 	minIf(lo, n > 0), maxIf(hi + 1, n > 0), toInt64(sum(hashes) - sumIf(intHash64(last), NOT dead))
 FROM (
 	SELECT countIf(topic = $retry AS retried) AS n, max(` + isDeadLetter + ` AS letter) AS dead,
@@ -42,6 +45,9 @@ FROM (
 
 // CountChains implements trail.Counter.
 func (s *Reader) CountChains(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, until int64) (c trail.Chains, err error) {
+	if s.memory != nil {
+		return s.countChainsInGo(ctx, q, of, until)
+	}
 	sql := strings.NewReplacer("$retry", expr.Quote(q.RetryTopics()[0]), "$until", expr.Micros(until), "$copies", copiesFrom(q, of).condition().SQL).Replace(chainsSQL)
 	err = s.stream(ctx, scanning(&c.Messages, &c.Dead, &c.Irregular, &c.Retries.From, &c.Retries.To, &c.Failed), sql, ledgerArgs(q)...)
 	return c, err
@@ -65,6 +71,9 @@ ASOF JOIN (
 
 // CountSendBacks implements trail.Counter.
 func (s *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery) (n trail.SendBacks, err error) {
+	if s.memory != nil {
+		return s.countSendBacksInGo(ctx, &q)
+	}
 	sentBack := outcomeIn(fate.SentBack).SQL
 	if q.Of != nil {
 		sentBack += fmt.Sprintf(" AND from_offset IN (SELECT queue_offset FROM %s WHERE topic = {topic:String} AND %s)",
@@ -80,6 +89,9 @@ func (s *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery) (n t
 
 // CountRecords implements trail.Counter.
 func (s *Reader) CountRecords(ctx context.Context, q trail.LedgerQuery, spans []trail.Span) (all []trail.RecordCount, err error) {
+	if s.memory != nil {
+		return s.countRecordsInGo(ctx, q, spans)
+	}
 	queues, from, to := spanBounds(spans)
 	count := func(table *heldTable, outcome, filtering string) string {
 		return fmt.Sprintf("WITH %s AS first, %s AS next, greatest(from_offset, first) AS lo, least(to_offset, next) AS hi"+
@@ -116,6 +128,9 @@ func (s *Reader) CountFailed(ctx context.Context, q trail.LedgerQuery, bounds []
 	unnamed, err := s.unnamed(ctx, q)
 	if err != nil {
 		return nil, err
+	}
+	if s.memory != nil {
+		return s.countFailedInGo(ctx, q, bounds, unnamed)
 	}
 	count := func(originals string) error {
 		all = nil

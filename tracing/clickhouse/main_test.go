@@ -87,7 +87,9 @@ func ready(t testing.TB, s *Reader) {
 // write stores the rows that f adds.
 func write(t testing.TB, s *Reader, token string, f func(trail.Sink)) {
 	t.Helper()
-	ready(t, s)
+	if s.memory == nil {
+		ready(t, s)
+	}
 	b := s.NewBlock()
 	f(derivetest.Transient(b))
 	if err := s.Write(context.Background(), token, b); err != nil {

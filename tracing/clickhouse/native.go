@@ -146,7 +146,7 @@ func newColumn(kind string) (proto.ColResult, error) {
 		return &proto.ColLowCardinalityRaw{Index: new(proto.ColStr)}, nil
 	case "Array(String)":
 		return new(proto.ColStr).Array(), nil
-	case "Array(Int64)":
+	case "Array(Int64)", "Array(UInt64)":
 		return new(proto.ColInt64).Array(), nil
 	case "Map(String, String)":
 		return proto.NewMap(new(proto.ColStr), new(proto.ColStr)), nil

@@ -34,7 +34,7 @@ type Options struct {
 	Password  string
 	Cluster   string        // if set, DDL runs ON CLUSTER and the tables are replicated
 	KeepFor   time.Duration // retention of rows; default 7 days, at least one hour
-	// Elsewhere, if not nil, returns the gaps of trail.SourceElsewhere, which are added to the coverage of every query.
+	// Elsewhere, if not nil, returns the gaps for what other brokers or nodes have recorded, which are added to the coverage of every query.
 	Elsewhere func() []trail.Gap
 	// Removals, if not nil, returns the broker groups that were removed.
 	Removals func() trail.Removals

@@ -120,6 +120,9 @@ type placeSet struct {
 
 // places looks up hashes among the stored rows.
 func (s *Reader) places(ctx context.Context, hashes []int64, from, to int64) (*placeSet, error) {
+	if from >= to {
+		return &placeSet{}, nil
+	}
 	const marks = 0 // the hash of the rows that DistrustPlaces writes
 	wanted := expr.NumberList(append(slices.Clip(hashes), marks))
 	if len(hashes) > maxJoined { // that many constants would exceed the query's memory limit

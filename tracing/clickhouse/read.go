@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"iter"
 	"slices"
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
@@ -23,6 +24,9 @@ func (s *Reader) read(ctx context.Context, q scan, visit func() error, outputs .
 	if err != nil {
 		return err
 	}
+	if err := ctx.Err(); err != nil { // a scan of the rows in memory would not notice
+		return err
+	}
 	r := &reading{scan: q, visit: visit}
 	r.outputs = slices.DeleteFunc(slices.Concat(outputs, q.order.outputs(&r.rank)), func(o expr.Output) bool { return o.SQL == "" })
 	inGo, cut, stored := inGo(q.where, r.outputs), s.fixed.cut(q.table), q
@@ -30,25 +34,27 @@ func (s *Reader) read(ctx context.Context, q scan, visit func() error, outputs .
 	if err != nil {
 		return err
 	}
+	var held []iter.Seq[heldRow]
 	if focused {
 		stored.where = expr.False
-		r.findHeld(loaded, q.from, asLoaded)
+		held = append(held, r.heldRows(loaded, q.from, asLoaded))
 	}
 	if cut < q.to && inGo {
 		stored.to = cut
-		r.findHeld(s.fixed.recent.Segments, max(cut, q.from), s.heldScope(q.table))
+		held = append(held, r.heldRows(s.fixed.recent.Segments, max(cut, q.from), s.heldScope(q.table)))
 	} else if cut < q.to {
 		stored.hint = expr.Or(q.hint, q.table.at.From(cut))
 	}
-	if len(q.order.by) > 0 {
-		slices.SortStableFunc(r.held, func(a, b heldRow) int { return r.order.compare(a.rank, b.rank) })
+	if len(q.order.by) > 0 { // the rows in memory are then merged with the stored ones, instead of following them
+		r.sortHeld(held)
+		held = []iter.Seq[heldRow]{r.remainingSorted}
 	}
 	if !stored.condition().IsFalse() {
 		columns, row := r.storedRow()
 		err = s.run(ctx, statement{sql: stored.sql(columns...), streams: q.streams, native: true, ignoresHeld: inGo}, row)
 	}
-	for err == nil && len(r.held) > 0 {
-		err = r.visitHeld()
+	for i := 0; err == nil && i < len(held); i++ {
+		err = r.visitAll(held[i])
 	}
 	if errors.Is(err, errLimit) {
 		return nil
@@ -74,42 +80,62 @@ type reading struct {
 	rank    rank // of the current row
 	visit   func() error
 	visited int
-	held    []heldRow // not visited yet, in the scan's order
+	sorted  []heldRow // if the scan has an order, the rows in memory that were not visited yet
 }
 
 type heldRow struct {
 	load func(row int) // sets the outputs
 	row  int
-	rank *rank // nil if the scan has no order
+	rank rank // zero if the scan has no order
 }
 
-// findHeld adds the matching rows of some segments from a time on.
-func (r *reading) findHeld(segments []*recent.Segment, from int64, scope func(*recent.Segment) (*recent.Segment, func(row int) bool)) {
-	sorted := len(r.order.by) > 0
+// heldRows returns the matching rows of some segments from a time on.
+func (r *reading) heldRows(segments []*recent.Segment, from int64, scope func(*recent.Segment) (*recent.Segment, func(row int) bool)) iter.Seq[heldRow] {
 	where := expr.And(r.where, r.table.at.Between(from, r.to))
-	for _, segment := range segments {
-		if segment.Table != r.table.name || segment.Newest < from || segment.Oldest >= r.to {
-			continue
-		}
-		segment, visible := scope(segment)
-		matches := where.Eval(segment)
-		var load, loadRank func(int)
-		for row := range segment.Rows {
-			if !matches(row) || !visible(row) {
+	return func(yield func(heldRow) bool) {
+		for _, segment := range segments {
+			if segment.Table != r.table.name || segment.Newest < from || segment.Oldest >= r.to {
 				continue
 			}
-			if load == nil {
-				load, loadRank = loader(segment, r.outputs), loader(segment, r.order.outputs(&r.rank))
-			}
-			held := heldRow{load: load, row: row}
-			if sorted {
+			segment, visible := scope(segment)
+			matches := where.Eval(segment)
+			var load, loadRank func(int)
+			for row := range segment.Rows {
+				if !matches(row) || !visible(row) {
+					continue
+				}
+				if load == nil {
+					load, loadRank = loader(segment, r.outputs), loader(segment, r.order.outputs(&r.rank))
+				}
 				loadRank(row)
-				held.rank = new(r.rank)
+				if !yield(heldRow{load, row, r.rank}) {
+					return
+				}
 			}
-			r.held = append(r.held, held)
 		}
 	}
 }
+
+// sortHeld sets r.sorted. It drops the rows beyond the scan's limit early, because a store in memory can have a million.
+func (r *reading) sortHeld(all []iter.Seq[heldRow]) {
+	const spare = 1000 // rows by which the list may grow between two sorts, at least
+	sort := func() {
+		slices.SortStableFunc(r.sorted, func(a, b heldRow) int { return r.order.compare(&a.rank, &b.rank) })
+	}
+	for _, rows := range all {
+		for row := range rows {
+			r.sorted = append(r.sorted, row)
+			if r.limit > 0 && len(r.sorted)/2 > r.limit+spare {
+				sort()
+				r.sorted = r.sorted[:r.limit]
+			}
+		}
+	}
+	sort()
+}
+
+// remainingSorted yields the rows of r.sorted that no stored row has followed.
+func (r *reading) remainingSorted(yield func(heldRow) bool) { slices.Values(r.sorted)(yield) }
 
 func loader(segment *recent.Segment, outputs []expr.Output) func(row int) {
 	loads := make([]func(int), 0, len(outputs))
@@ -145,7 +171,9 @@ func (r *reading) storedRow() (columns []expr.Output, visit func(driver.Rows) er
 	return columns, func(rows driver.Rows) error {
 		err := load(rows)
 		for err == nil && r.heldComesFirst() {
-			if err = r.visitHeld(); err == nil {
+			next := r.sorted[0]
+			r.sorted = r.sorted[1:]
+			if err = r.visitHeld(next); err == nil {
 				err = load(rows) // the held row has overwritten the outputs
 			}
 		}
@@ -157,13 +185,20 @@ func (r *reading) storedRow() (columns []expr.Output, visit func(driver.Rows) er
 }
 
 func (r *reading) heldComesFirst() bool {
-	return len(r.held) > 0 && r.held[0].rank != nil && r.order.compare(r.held[0].rank, &r.rank) < 0
+	return len(r.sorted) > 0 && r.order.compare(&r.sorted[0].rank, &r.rank) < 0
 }
 
-func (r *reading) visitHeld() error {
-	next := r.held[0]
-	r.held = r.held[1:]
-	next.load(next.row)
+func (r *reading) visitAll(rows iter.Seq[heldRow]) error {
+	for row := range rows {
+		if err := r.visitHeld(row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *reading) visitHeld(h heldRow) error {
+	h.load(h.row)
 	return r.visitCurrent()
 }
 
@@ -224,8 +259,13 @@ const (
 	maxJoinedNumbers = 10_000 // which are cheaper to parse than texts
 )
 
-// listFew returns the rows of a scan in no particular order, or false if there are more than limit.
+// listFew returns the rows of a scan in no particular order, or false if there are more than limit. A store in memory has no
+// server to which the caller could leave those, so it returns them all.
 func listFew[T any](ctx context.Context, s *Reader, q scan, limit int, fields func(*T) []expr.Output) ([]T, bool, error) {
+	if s.memory != nil {
+		all, err := list(ctx, s, q, fields)
+		return all, true, err
+	}
 	if q.where.Eval == nil {
 		return nil, false, nil // the server has to run a larger query anyway
 	}

@@ -27,6 +27,16 @@ func (s *Reader) unrestricted() *Reader {
 	return &r
 }
 
+// ofReports returns a Reader for scans of attemptRows. It does not contact the shippers, which have none of those.
+func (s *Reader) ofReports() *Reader {
+	r := *s
+	r.fixed = &view{}
+	if s.memory != nil {
+		r.fixed = s.memory.view()
+	}
+	return &r
+}
+
 // onlyStored returns a Reader that ignores the rows in memory. Use it for queries that run entirely in ClickHouse, if
 // the caller reports their coverage itself or does not need it.
 func (s *Reader) onlyStored() *Reader {

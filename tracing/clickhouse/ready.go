@@ -17,6 +17,9 @@ type schemaRun struct {
 
 // Ready creates or migrates the schema if necessary, and waits until that has finished or ctx is done.
 func (s *Store) Ready(ctx context.Context) error {
+	if s.memory != nil {
+		return errNoServer
+	}
 	s.mu.Lock()
 	if s.mu.ready {
 		s.mu.Unlock()

@@ -10,8 +10,11 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// inHoldingTopic matches the rows of the topics that hold messages on behalf of other topics.
-var inHoldingTopic = col.Topic.In(trail.ScheduleTopic, trail.WheelTopic, trail.HalfTopic, trail.DiscardTopic)
+// holdingTopics hold messages on behalf of other topics.
+var (
+	holdingTopics  = []string{trail.ScheduleTopic, trail.WheelTopic, trail.HalfTopic, trail.DiscardTopic}
+	inHoldingTopic = col.Topic.In(holdingTopics...)
+)
 
 // visibleRows returns, for each table, the condition for the rows that a restricted query may read. A restricted query on any other table
 // fails.
@@ -25,15 +28,19 @@ var visibleRows = map[string]func(*trail.Restriction) expr.Bool{
 	"steps":       visibleSteps,
 	"happenings":  visibleEvents,
 	RollupTable:   func(r *trail.Restriction) expr.Bool { return visibleMinutes(r, col.Topic, col.Group, col.Step) },
-	PlacesTable: func(r *trail.Restriction) expr.Bool {
-		return expr.Or(emptyOrIn(col.Topic, r.Topics), inHoldingTopic) // a row without a topic describes the index itself
-	},
+	// A row without a topic describes the index itself.
+	PlacesTable: func(r *trail.Restriction) expr.Bool { return visibleTopic(r, col.Topic) },
 	// A report need not name its group. See matchAnew for the rest.
 	AttemptsTable: func(r *trail.Restriction) expr.Bool {
 		return expr.And(col.Topic.In(r.Topics...), emptyOrIn(col.Group, r.Groups))
 	},
 	// Only a record of lost messages has a topic.
-	"ship_log": func(r *trail.Restriction) expr.Bool { return expr.Or(emptyOrIn(col.Topic, r.Topics), inHoldingTopic) },
+	"ship_log": func(r *trail.Restriction) expr.Bool { return visibleTopic(r, col.Topic) },
+}
+
+// visibleTopic matches no topic, a permitted one, and the holding topics.
+func visibleTopic(r *trail.Restriction, topic expr.Text) expr.Bool {
+	return expr.Or(emptyOrIn(topic, r.Topics), topic.In(holdingTopics...))
 }
 
 func emptyOrIn(t expr.Text, names []string) expr.Bool { return t.In(append(slices.Clip(names), "")...) }

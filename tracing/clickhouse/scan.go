@@ -3,6 +3,7 @@ package clickhouse
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
@@ -24,6 +25,9 @@ var (
 	eventRows      = &heldTable{"happenings", col.At}
 
 	heldTables = []*heldTable{messageRows, deliveryRows, settlementRows, stepRows, eventRows}
+
+	// No shipper holds the reports of applications. Read them through Reader.ofReports.
+	attemptRows = &heldTable{AttemptsTable, col.Recorded}
 )
 
 // A scan selects rows of one table; see Reader.read.
@@ -37,9 +41,9 @@ type scan struct {
 	// hint helps the server to skip stored rows that do not match. It applies only to the time before the view's cut, and is False if
 	// no row of that time matches.
 	hint expr.Bool
-	// having and storedLimit are the SQL after HAVING and LIMIT. They are not applied to the rows in memory, so use them
-	// only to drop rows that the caller does not need.
-	having, storedLimit string
+	// having, storedOrder and storedLimit are the SQL after HAVING, ORDER BY and LIMIT. They are not applied to the rows in memory,
+	// so use them only to drop rows that the caller does not need.
+	having, storedOrder, storedLimit string
 
 	streams bool // see statement
 	cells   bool // the table has a projection with the scan's columns and aggregates
@@ -79,6 +83,13 @@ func (q scan) first(limit int, o order) scan {
 func (q scan) atMost(limit int, o order) scan {
 	q.few = true
 	return q.first(limit, o)
+}
+
+// best makes the server return only the first groups of an aggregating scan, in an order in SQL. The caller must still combine, sort
+// and limit the results, because each row in memory is visited.
+func (q scan) best(groups int, order string) scan {
+	q.storedOrder, q.storedLimit = order, strconv.Itoa(groups)
+	return q
 }
 
 func (q scan) streamed() scan {
@@ -164,7 +175,7 @@ func (q *scan) sql(columns ...expr.Output) string {
 	case aggregates:
 		rest = clause("GROUP BY", strings.Join(keys, ", ")) + clause("HAVING", q.having)
 	}
-	rest += clause("ORDER BY", q.order.sql()) + clause("LIMIT", q.storedLimit)
+	rest += clause("ORDER BY", cmp.Or(q.storedOrder, q.order.sql())) + clause("LIMIT", q.storedLimit)
 	if q.limit > 0 {
 		rest += fmt.Sprint(" LIMIT ", q.limit)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -29,8 +30,12 @@ func (s *Reader) scheduled(ctx context.Context, q trail.Query) (trail.Matches, e
 	ctx = context.WithValue(ctx, usageKey{}, u)
 	m := trail.Matches{Histogram: []trail.Bucket{}}
 	where, err := s.matchesQuery(ctx, &q)
+	var received expr.Bool
 	if err == nil {
-		m.Messages, err = s.dueFirst(ctx, messageRows.where(where, deliveredTo(&q, q.FromMicros)), q.Limit)
+		received, err = s.deliveredTo(ctx, &q, q.FromMicros)
+	}
+	if err == nil {
+		m.Messages, err = s.dueFirst(ctx, messageRows.where(where, received), q.Limit)
 	}
 	s.setAnswer(ctx, &q, &m, err)
 	if n := len(m.Messages); n > 0 {
@@ -45,13 +50,18 @@ func (s *Reader) dueFirst(ctx context.Context, parked scan, limit int) ([]trail.
 	parked.storedLimit = "1 BY id"
 	// A message that was parked again can have another copy in memory.
 	all, err := s.messages(ctx, parked.first(2*limit, ascending(col.Due.Raw(), col.Position)))
+	all = firstOfEachID(all)
+	return all[:min(len(all), limit)], err
+}
+
+// firstOfEachID removes the further copies of each message.
+func firstOfEachID(all []trail.Message) []trail.Message {
 	seen := map[string]bool{}
-	all = matching(all, func(m *trail.Message) bool {
+	return matching(all, func(m *trail.Message) bool {
 		first := !seen[m.ID]
 		seen[m.ID] = true
 		return first
 	})
-	return all[:min(len(all), limit)], err
 }
 
 // markCancelled sets CancelledMicros in the parked copies that were canceled.

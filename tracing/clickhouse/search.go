@@ -138,7 +138,11 @@ func (s *Reader) searchWindows(ctx context.Context, q *trail.Query, matches scan
 			from = max(from, to-steps[i].Microseconds())
 		}
 		matches.from, matches.to = from, to
-		found, err := s.messagesWithIDs(ctx, matches.and(deliveredTo(q, from)).first(q.Limit-len(m.Messages), searchOrder))
+		received, err := s.deliveredTo(ctx, q, from)
+		if err != nil {
+			return err
+		}
+		found, err := s.messagesWithIDs(ctx, matches.and(received).first(q.Limit-len(m.Messages), searchOrder))
 		if err != nil {
 			return err
 		}
@@ -186,7 +190,11 @@ func (s *Reader) histogram(ctx context.Context, q *trail.Query, matches scan) ([
 		}
 	}
 	if !rolled {
-		return buckets, countRows(matches.and(deliveredTo(q, q.FromMicros)))(ctx)
+		received, err := s.deliveredTo(ctx, q, q.FromMicros)
+		if err != nil {
+			return nil, err
+		}
+		return buckets, countRows(matches.and(received))(ctx)
 	}
 	first, last := roundUp(q.FromMicros, minuteMicros), q.ToMicros/minuteMicros*minuteMicros
 	counts := []func(context.Context) error{

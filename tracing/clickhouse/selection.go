@@ -1,12 +1,13 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
-
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
@@ -16,81 +17,78 @@ import (
 
 const maxAcknowledgers = 10_000
 
-// groupTopics matches the rows of the selected topics and of the group's retry topics. The prefix also matches the
-// retry topics of groups with longer names, so the query must filter by group too.
-const groupTopics = "(has({topics:Array(String)}, topic) OR startsWith(topic, {retry:String}))"
+// rangesOfGroup matches each delivery or settlement of a group once, in some topics and in its retry topics.
+func rangesOfGroup(group string, topics []string) expr.Bool {
+	return expr.And(col.Group.Is(group), expr.Or(col.Topic.In(topics...), col.Topic.HasPrefix(trail.RetryPrefix+group)), isFirstPiece)
+}
 
 // selectableCopies matches the messages of the selected topics, and the group's own copies of them.
-const selectableCopies = "(has({topics:Array(String)}, topic) AND pop_group IN ('', {owner:String})" +
-	" OR (topic IN ({retry:String}, {dead:String}) AND pop_group = '' OR startsWith(topic, {retry:String})" +
-	" AND pop_group = {owner:String}) AND has({topics:Array(String)}, origin_topic))"
-
-func selectionArgs(group string, topics []string, from, to int64) []any {
-	return []any{arg("owner", group), arg("topics", topics), arg("retry", trail.RetryPrefix+group),
-		arg("dead", trail.DeadPrefix+group), arg("from", from), arg("to", to)}
+func selectableCopies(sel *trail.Selection) expr.Bool {
+	retry := trail.RetryPrefix + sel.Group
+	ofPull := expr.And(col.Topic.In(retry, trail.DeadPrefix+sel.Group), col.PopGroup.Is(""))
+	ofPop := expr.And(col.Topic.HasPrefix(retry), col.PopGroup.Is(sel.Group))
+	return expr.Or(expr.And(col.Topic.In(sel.Topics...), col.PopGroup.In("", sel.Group)),
+		expr.And(expr.Or(ofPull, ofPop), col.OriginTopic.In(sel.Topics...)))
 }
 
 // Select implements trail.Selector.
 func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.Message) ([]trail.Message, error) {
+	s, err := s.steady(ctx)
+	if err != nil {
+		return nil, err
+	}
 	q := sel.Query
 	q.Topic = ""
-	index, err := s, error(nil)
-	if q.Field != "" { // a business ID is looked up in the index of places
-		if index, err = s.steady(ctx); err != nil {
-			return nil, err
-		}
-	}
-	matches, err := index.matchesQuery(ctx, &q)
-	if err != nil {
-		return nil, err
-	}
-	f := &filter{}
-	f.add(expr.And(matches, deliveredTo(&q, q.FromMicros)).SQL)
-	f.add(selectableCopies, selectionArgs(sel.Group, sel.Topics, q.FromMicros, q.ToMicros)...)
-	if sel.Acknowledged {
-		s.acknowledgedBy(f, sel.Consumers)
-	} else {
-		f.add(inTimeRange("appended", "from"))
-	}
-	from, to := q.FromMicros, time.Now().Add(time.Minute).UnixMicro()
-	if sel.Acknowledged { // a commit can follow long after the report
-		from, to = from-time.Hour.Microseconds(), q.ToMicros+reportDelay.Microseconds()
-	}
-	reported, complete, err := s.byReports(ctx, &q, sel.Group, sel.Topics, from, to, 0)
-	if err != nil {
-		return nil, err
-	}
-	f.add(reported.SQL)
-	if !complete {
-		return nil, fmt.Errorf("%w: too many messages have errors; select one error, or a shorter range of acknowledgments", trail.ErrTooLarge)
-	}
-	if sel.Unfollowed != nil {
-		// The acknowledged copy may be a retry, which is stored later.
-		originals := messageRows.between(q.FromMicros, sel.StoredToMicros, col.Topic.In(sel.Topics...))
-		f.add(col.Appended.From(q.FromMicros).SQL)
-		f.add("id GLOBAL IN (" + originals.sql(col.ID.To(new(string))) + ")")
-		stopped, err := s.withoutFollowUp(ctx, sel)
+	copies := messageRows.where(selectableCopies(sel))
+	for _, condition := range []func() (expr.Bool, error){
+		func() (expr.Bool, error) { return s.matchesQuery(ctx, &q) },
+		func() (expr.Bool, error) { return s.deliveredTo(ctx, &q, q.FromMicros) },
+		func() (expr.Bool, error) { return s.inSelectedTime(ctx, sel) },
+		func() (expr.Bool, error) { return s.withSelectedReports(ctx, sel) },
+		func() (expr.Bool, error) { return s.withoutFollowUp(ctx, sel) },
+	} {
+		holds, err := condition()
 		if err != nil {
 			return nil, err
 		}
-		f.add(stopped)
+		copies = copies.and(holds)
 	}
 	if len(sel.IDs) > 0 {
-		f.add("id IN " + expr.List(sel.IDs))
+		copies = copies.and(col.ID.In(sel.IDs...))
 	}
 	if after != nil {
-		f.add("(toUnixTimestamp64Micro(appended), position, broker) > ({afterMicros:Int64}, {afterPosition:Int64},"+
-			" {afterBroker:String}) AND appended >= "+microsParam("afterMicros"), arg("afterMicros", after.AppendedMicros),
-			arg("afterPosition", after.Position), arg("afterBroker", after.Broker))
+		copies = copies.and(cursor{after.AppendedMicros, after.Position, after.Broker}.newer())
 	}
-	all, err := collect(ctx, s, func(rows driver.Rows) (m trail.Message, err error) {
-		err = rows.Scan(&m.ID, &m.OffsetID, &m.OriginID, &m.Broker, &m.Topic, &m.QueueID, &m.QueueOffset, &m.Position,
-			&m.AppendedMicros, &m.OriginTopic, &m.PopGroup, &m.Keys, &m.Tag)
-		return m, err
-	}, fmt.Sprintf("SELECT id, offset_id, origin_id, broker, topic, queue_id, queue_offset, position, %s, origin_topic,"+
-		" pop_group, keys, tag FROM %s WHERE %s ORDER BY appended, position, broker LIMIT %d", micros("appended"),
-		messagesTable, f.where(), trail.HistoryRows), f.args...)
+	all, err := list(ctx, s, copies.first(trail.HistoryRows, order{by: copyOrder.by, byBroker: true}), func(m *trail.Message) []expr.Output {
+		return []expr.Output{col.ID.To(&m.ID), col.StoreKey.To(&m.OffsetID), col.OriginID.To(&m.OriginID), col.Broker.To(&m.Broker),
+			col.Topic.To(&m.Topic), col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position),
+			col.Appended.To(&m.AppendedMicros), col.OriginTopic.To(&m.OriginTopic), col.PopGroup.To(&m.PopGroup), col.Keys.To(&m.Keys), col.Tag.To(&m.Tag)}
+	})
+	for i := range all {
+		all[i].OffsetID = offsetID(all[i].OffsetID, all[i].Position)
+	}
 	return all, asLimitError(err)
+}
+
+// inSelectedTime matches the copies that were stored in a selection's time range, or acknowledged in it if that is selected.
+func (s *Reader) inSelectedTime(ctx context.Context, sel *trail.Selection) (expr.Bool, error) {
+	if !sel.Acknowledged {
+		return col.Appended.Between(sel.Query.FromMicros, sel.Query.ToMicros), nil
+	}
+	return s.joined(acknowledgedBy(sel), func() (expr.Bool, error) { return s.acknowledgedInGo(ctx, sel) })
+}
+
+// withSelectedReports is byReports for a selection, which must not be incomplete.
+func (s *Reader) withSelectedReports(ctx context.Context, sel *trail.Selection) (expr.Bool, error) {
+	from, to := sel.Query.FromMicros, time.Now().Add(time.Minute).UnixMicro()
+	if sel.Acknowledged { // a commit can follow long after the report
+		from, to = from-time.Hour.Microseconds(), sel.Query.ToMicros+reportDelay.Microseconds()
+	}
+	reported, complete, err := s.byReports(ctx, &sel.Query, sel.Group, sel.Topics, from, to, 0)
+	if err == nil && !complete {
+		err = fmt.Errorf("%w: too many messages have errors; select one error, or a shorter range of acknowledgments", trail.ErrTooLarge)
+	}
+	return reported, err
 }
 
 // acknowledgedRanges has the ranges that the group acknowledged in the time range.
@@ -119,37 +117,39 @@ SELECT broker, topic, queue_id, from_offset, to_offset FROM (
 ) AS rewound USING q WHERE position > rewound_position OR from_offset < rewound_to OR rewound_position = 0)`
 
 // maxOpenRange limits a range with an unknown start. It exceeds the number of messages in any selection.
-const maxOpenRange = "1000000"
+const maxOpenRange = 1_000_000
 
-// acknowledgedBy restricts f to the copies that the group's consumers acknowledged in the time range.
+// acknowledgedBy returns the SQL condition for the copies that the group's consumers acknowledged in the time range.
 //
 // A remoting consumer acknowledges by committing an offset, which also passes the messages that it has sent back. An
 // ordered one stores the dead letter itself just before it commits, which leaves no sent-back settlement.
 //
 // Unlike fate.Of, this does not require a delivery to the committing client. A replay must not leave out a message that
 // a bad consumer committed, even if the journal has lost its delivery.
-func (s *Reader) acknowledgedBy(f *filter, consumers []string) {
-	const ofGroup = " WHERE group_name = {owner:String} AND " + groupTopics + " AND piece = 0"
-	in := func(ranges string) string {
-		return "(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id," +
-			" arrayJoin(range(greatest(from_offset, 0), to_offset)) FROM " + ranges + ")"
-	}
-	term := in(acknowledgedRanges)
-	if len(consumers) > 0 {
-		// If a settlement does not name its consumer, the consumer that received the message has made it.
-		const theirs = "has({consumers:Array(String)}, client)"
-		term = fmt.Sprintf("(%s OR %s AND %s)", in(acknowledgedRanges+" WHERE "+theirs), in(acknowledgedRanges+" WHERE client = ''"),
-			in("{deliveries:Table}"+ofGroup+" AND "+theirs+" AND sent >= $from - INTERVAL 1 HOUR AND sent < $to"))
-		f.args = append(f.args, arg("consumers", consumers))
-	}
-	term += " AND appended < $to AND NOT (" + in(failedRanges) + ")" +
-		" AND (origin_topic != '' OR id NOT IN (SELECT id FROM {messages:Table} WHERE topic = {dead:String}" +
-		" AND has({topics:Array(String)}, origin_topic) AND appended >= $from - INTERVAL 1 MINUTE AND appended < $to))"
-	f.add(strings.NewReplacer("$settlements", settlementsTable+ofGroup,
-		"$acked", outcomeIn(fate.Acknowledged).SQL+" AND "+inTimeRange("at", "from"), "$sentBack", outcomeIn(fate.SentBack).SQL,
+func acknowledgedBy(sel *trail.Selection) string {
+	from, to, ofGroup := sel.Query.FromMicros, sel.Query.ToMicros, rangesOfGroup(sel.Group, sel.Topics)
+	expand := strings.NewReplacer("$settlements", settlementsTable+" WHERE "+ofGroup.SQL,
+		"$acked", expr.And(outcomeIn(fate.Acknowledged), col.At.Between(from, to)).SQL, "$sentBack", outcomeIn(fate.SentBack).SQL,
 		"$moves", outcomeIn(fate.Acknowledged, fate.Began, fate.Reset, fate.Rewound).SQL, "$rewound", outcomeIn(fate.Rewound).SQL,
-		"$queue", "cityHash64(broker, topic, queue_id)",
-		"$most", maxOpenRange, "$from", typedTime(microsParam("from")), "$to", microsParam("to")).Replace(term))
+		"$queue", "cityHash64(broker, topic, queue_id)", "$most", strconv.Itoa(maxOpenRange), "$to", expr.Micros(to)).Replace
+	acks := expand(acknowledgedRanges)
+	acknowledged := atOffsetsOf(acks)
+	if len(sel.Consumers) > 0 {
+		// If a settlement does not name its consumer, the consumer that received the message has made it.
+		theirs := col.Client.In(sel.Consumers...)
+		received := deliveryRows.between(from-time.Hour.Microseconds(), to, ofGroup, theirs)
+		acknowledged = fmt.Sprintf("(%s OR %s AND %s)", atOffsetsOf(acks+" WHERE "+theirs.SQL), atOffsetsOf(acks+" WHERE client = ''"),
+			atOffsetsOf(deliveriesTable+" WHERE "+received.condition().SQL))
+	}
+	died := deadLettersAround(sel)
+	return fmt.Sprintf("(%s AND %s AND NOT (%s) AND (origin_topic != '' OR id NOT IN (%s)))", acknowledged, col.Appended.Before(to).SQL,
+		atOffsetsOf(expand(failedRanges)), died.sql(col.ID.To(new(string))))
+}
+
+// deadLettersAround returns the scan for the dead letters that an acknowledgment in a selection's time range may have followed.
+func deadLettersAround(sel *trail.Selection) scan {
+	return messageRows.between(sel.Query.FromMicros-minuteMicros, sel.Query.ToMicros, col.Topic.Is(trail.DeadPrefix+sel.Group),
+		col.OriginTopic.In(sel.Topics...))
 }
 
 // outcomeIn returns the condition for the settlements of some kinds.
@@ -163,15 +163,18 @@ func outcomeIn(kinds ...fate.Kind) expr.Bool {
 
 // Acknowledgers implements trail.Selector.
 func (s *Reader) Acknowledgers(ctx context.Context, group string, topics []string, from, to int64) ([]trail.Acknowledger, error) {
-	all, err := collect(ctx, s, func(rows driver.Rows) (a trail.Acknowledger, err error) {
-		err = rows.Scan(&a.Client, &a.Offsets, &a.FirstMicros, &a.LastMicros)
-		return a, err
-	}, fmt.Sprintf("SELECT toString(client) AS consumer, toInt64(sumIf(to_offset - from_offset, from_offset >= 0)), %s, %s FROM %s"+
-		" WHERE group_name = {owner:String} AND %s AND piece = 0 AND outcome = 'acknowledged' AND %s"+
-		" GROUP BY consumer ORDER BY consumer LIMIT %d", micros("min(at)"), micros("max(at)"), settlementsTable, groupTopics,
-		inTimeRange("at", "from"), maxAcknowledgers+1), selectionArgs(group, topics, from, to)...)
-	if len(all) > maxAcknowledgers {
+	var a trail.Acknowledger
+	var byClient fold[string, trail.Acknowledger]
+	acks := settlementRows.between(from, to, rangesOfGroup(group, topics), outcomeIn(fate.Acknowledged))
+	err := s.each(ctx, acks.best(maxAcknowledgers+1, col.Client.SQL), func() {
+		byClient.add(a.Client, &a, func(sum, more *trail.Acknowledger) {
+			sum.Offsets += more.Offsets
+			sum.FirstMicros, sum.LastMicros = min(sum.FirstMicros, more.FirstMicros), max(sum.LastMicros, more.LastMicros)
+		})
+	}, col.Client.To(&a.Client), rangeLength.SumIf(hasKnownStart, &a.Offsets), col.At.Min(&a.FirstMicros), col.At.Max(&a.LastMicros))
+	if len(byClient.values) > maxAcknowledgers {
 		return nil, fmt.Errorf("%w: more than %d consumers acknowledged messages", trail.ErrTooLarge, maxAcknowledgers)
 	}
-	return all, err
+	slices.SortFunc(byClient.values, func(a, b trail.Acknowledger) int { return cmp.Compare(a.Client, b.Client) })
+	return append([]trail.Acknowledger{}, byClient.values...), err
 }

@@ -8,9 +8,10 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-func TestSelect(t *testing.T) {
+func TestSelect(t *testing.T) { inEachStore(t, testSelect) }
+
+func testSelect(t *testing.T, s *Reader) {
 	const retry = "%RETRY%billing"
-	s := openPooled(t)
 	write(t, s, "selection", func(b trail.Sink) {
 		w := &deadlineRows{Sink: b}
 		by := func(client string) func(*trail.StoredSettlement) {
@@ -68,7 +69,10 @@ func TestSelect(t *testing.T) {
 }
 
 func TestSelectAfterALeaderChangeAndAReset(t *testing.T) {
-	s := openPooled(t)
+	inEachStore(t, testSelectAfterALeaderChangeAndAReset)
+}
+
+func testSelectAfterALeaderChangeAndAReset(t *testing.T, s *Reader) {
 	write(t, s, "selection", func(b trail.Sink) {
 		w, position := &deadlineRows{Sink: b}, int64(0)
 		settle := func(outcome string, from, to, when int64) {
@@ -91,8 +95,9 @@ func TestSelectAfterALeaderChangeAndAReset(t *testing.T) {
 	}
 }
 
-func TestHiddenKeys(t *testing.T) {
-	s := openPooled(t)
+func TestHiddenKeys(t *testing.T) { inEachStore(t, testHiddenKeys) }
+
+func testHiddenKeys(t *testing.T, s *Reader) {
 	write(t, s, "hidden", func(b trail.Sink) {
 		w := &deadlineRows{Sink: b}
 		for topic, change := range map[string]func(*trail.StoredMessage){

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -80,6 +81,16 @@ func (s *Store) addSummary(ctx context.Context) error {
 
 // summary returns the extents and marks of ship_log, followed by its holes. Both are newest first.
 func (s *Reader) summary(ctx context.Context) ([]trail.Shipped, error) {
+	if s.memory != nil {
+		v, err := s.view(ctx)
+		if err != nil {
+			return nil, err
+		}
+		r := s.scope.Restriction()
+		return matching(v.memory.shipped, func(row *trail.Shipped) bool {
+			return r == nil || !visibleTopic(r, expr.Constant(row.Topic)).IsFalse()
+		}), nil
+	}
 	return shared(ctx, s, "summary", func() ([]trail.Shipped, error) {
 		var rows []trail.Shipped
 		err := s.queryStored(ctx, scanningInto(&rows, scanShipped), fmt.Sprintf("SELECT %s, node, broker, source, min(from_position), max(to_position), %s,"+

@@ -61,6 +61,10 @@ func (s *Store) Status() trail.Status {
 	case len(st.Replicas) > 0 && st.LagMicros <= toleratedLag: // no other node's lag exceeds that either
 		st.ShippedToMicros = max(st.ShippedToMicros, asked-toleratedLag)
 	}
+	if s.memory != nil {
+		st.StoreUp, st.StoreText = true, s.memory.describe()
+		return st
+	}
 	s.mu.Lock()
 	h, pinging, migrationError := s.mu.health, s.mu.pinging, s.mu.migrationError
 	stale := h.stale()

@@ -20,7 +20,8 @@ import (
 // sharded cluster, rows must be written through WriterOf.
 type Store struct {
 	o           Options
-	route       Route // set if this store only passes queries on to others; see Routed
+	route       Route   // set if this store only passes queries on to others; see Routed
+	memory      *memory // set if this store has no server; see OpenInMemory
 	conn        driver.Conn
 	slots       chan struct{} // has one element for each running query; see takeSlot
 	lookupSlots chan struct{} // further slots, for lookups only
@@ -126,6 +127,9 @@ func newStore(o Options, addrs []string) (s *Store, err error) {
 
 // Close cancels any running migration and closes the connections.
 func (s *Store) Close() error {
+	if s.memory != nil {
+		return nil
+	}
 	s.mu.Lock()
 	s.end()
 	s.mu.Unlock()

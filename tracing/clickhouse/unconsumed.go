@@ -96,8 +96,13 @@ func (s *Reader) Unconsumed(ctx context.Context, q trail.DeadlineQuery, group st
 	s = s.onlyStored()
 	since := q.FromMicros - q.WithinMicros
 	count := func(blind trail.Range) (trail.Misses, bool, error) {
-		return s.misses(ctx, q, since, unconsumedQuery(since, blind), nil, arg("group", group), arg("retry", trail.RetryPrefix+group),
-			arg("dead", trail.DeadPrefix+group), arg("unread", trail.DeletedUnread))
+		return s.misses(ctx, q, since, func(s *Reader) (missCounts, error) {
+			if s.memory != nil {
+				return s.unconsumedInGo(ctx, q, group, blind)
+			}
+			return s.countMisses(ctx, q, unconsumedQuery(since, blind), nil, arg("group", group), arg("retry", trail.RetryPrefix+group),
+				arg("dead", trail.DeadPrefix+group), arg("unread", trail.DeletedUnread))
+		})
 	}
 	m, doubted, err := count(trail.Range{From: math.MaxInt64})
 	if err != nil || !doubted {
@@ -138,7 +143,7 @@ func unconsumedQuery(since int64, blind trail.Range) string {
 	parts := []string{"$copies", copies, "$clients", number(clients), "$slack", number(fate.ClockSlack), "$base", number(since - 2*fate.ClockSlack),
 		"$client", fmt.Sprintf("if(client = '', toUInt16(0), toUInt16(cityHash64(client) %% %d + 1))", clients-1),
 		"$ofGroup", "group_name = {group:String} AND (topic = {topic:String} OR startsWith(topic, {retry:String}))",
-		"$lastAttempt", fmt.Sprintf("toInt32(%d)", math.MaxInt32), "$blindFrom", number(blind.From), "$blindTo", number(blind.To)}
+		"$lastAttempt", fmt.Sprintf("toInt32(%d)", lastAttempt), "$blindFrom", number(blind.From), "$blindTo", number(blind.To)}
 	for i, record := range []string{"$ack", "$began", "$reset", "$returned", "$pulled", "$popped", "$unread"} {
 		parts = append(parts, record, strconv.Itoa(i+1))
 	}

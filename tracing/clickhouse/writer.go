@@ -30,6 +30,12 @@ func (s *Store) Write(ctx context.Context, token string, b trail.Block) error {
 	if !ok {
 		return fmt.Errorf("trail store: block of type %T was not created by NewBlock", b)
 	}
+	if s.memory != nil {
+		for _, t := range block.tables {
+			s.memory.write(t, timeColumnOf(t.name))
+		}
+		return nil
+	}
 	if err := s.Ready(ctx); err != nil {
 		return err
 	}
@@ -46,6 +52,10 @@ func (s *Store) Write(ctx context.Context, token string, b trail.Block) error {
 
 // Record adds rows to ship_log.
 func (s *Store) Record(ctx context.Context, token string, blocks []trail.Shipped) error {
+	if s.memory != nil {
+		s.memory.record(blocks)
+		return nil
+	}
 	t := newShipped()
 	for i := range blocks {
 		t.add(&blocks[i], token)

@@ -42,6 +42,19 @@ var (
 	Kind           = expr.TextColumn("kind")
 	Text           = expr.TextColumn("text")
 	Step           = expr.TextColumn("step")
+	MayBe          = expr.TextColumn("may_be")
+	Service        = expr.TextColumn("service")
+	Host           = expr.TextColumn("host")
+	IP             = expr.TextColumn("ip")
+	ReportedBy     = expr.TextColumn("reported_by")
+	Call           = expr.TextColumn("call")
+	ErrorID        = expr.TextColumn("error_id")
+	ErrorSource    = expr.TextColumn("error_source")
+	ErrorType      = expr.TextColumn("error_type")
+	ErrorPlace     = expr.TextColumn("error_place")
+	ErrorMessage   = expr.TextColumn("error_message")
+	ErrorDetail    = expr.TextColumn("error_detail")
+	ErrorStack     = expr.TextColumn("error_stack")
 )
 
 // Columns of numbers.
@@ -72,6 +85,13 @@ var (
 	Duration       = expr.NumberColumn("duration")
 	Place          = expr.NumberColumn("place")
 	Count          = expr.NumberColumn("count")
+	PID            = expr.NumberColumn("pid")
+	Process        = expr.NumberColumn("process")
+	TraceHigh      = expr.NumberColumn("trace_high")
+	TraceLow       = expr.NumberColumn("trace_low")
+	Span           = expr.NumberColumn("span")
+	CallDuration   = expr.NumberColumn("call_duration")
+	Failed         = expr.NumberColumn("failed")
 )
 
 // Columns of times.
@@ -87,6 +107,7 @@ const (
 	Sent      expr.Time = "sent"
 	At        expr.Time = "at"
 	Recorded  expr.Time = "recorded"
+	ErrorAt   expr.Time = "error_at"
 )
 
 // Columns of lists.
@@ -94,5 +115,6 @@ const (
 	Keys        expr.Texts   = "keys"
 	IDHashes    expr.Numbers = "id_hashes"
 	Skipped     expr.Numbers = "skipped"
+	Spans       expr.Numbers = "spans"
 	EventDetail expr.Details = "detail"
 )

@@ -78,6 +78,9 @@ func Holds(value bool) Bool {
 // OnServer returns a condition that only the server can evaluate.
 func OnServer(sql string) Bool { return Bool{SQL: sql} }
 
+// InGo returns a condition that only Go can evaluate. Its SQL is invalid.
+func InGo(eval Eval[bool]) Bool { return Bool{SQL: "<only in Go>", Eval: eval} }
+
 // IsFalse reports whether the condition is known to match no row.
 func (c Bool) IsFalse() bool { return c.SQL == False.SQL }
 

@@ -91,9 +91,9 @@ func (n Number) ToList(dest *[]int64) Output {
 }
 
 // To returns the output that stores the elements in dest, as a new slice that is never nil.
-func (t Texts) To(dest *[]string) Output { return listTo(string(t), dest, (*recent.Vector).Text) }
+func (t Texts) To(dest *[]string) Output { return t.List().To(dest) }
 
-// Numbers is a column of type Array(Int64).
+// Numbers is a column of type Array(Int64) or Array(UInt64).
 type Numbers string
 
 // Any is like Texts.Any.
@@ -118,16 +118,14 @@ func (n Numbers) AnyAt(template string, holds func(index int, value int64) bool)
 }
 
 // To returns the output that stores the elements in dest, as a new slice that is never nil.
-func (n Numbers) To(dest *[]int64) Output { return listTo(string(n), dest, (*recent.Vector).Number) }
-
-func listTo[T any](column string, dest *[]T, item func(*recent.Vector, int) T) Output {
-	return Output{SQL: column, Dest: dest, Load: func(s *recent.Segment) func(int) {
-		v := s.Column(column)
+func (n Numbers) To(dest *[]int64) Output {
+	return Output{SQL: string(n), Dest: dest, Load: func(s *recent.Segment) func(int) {
+		v := s.Column(string(n))
 		return func(row int) {
 			from, to := v.Range(row)
-			*dest = make([]T, to-from)
+			*dest = make([]int64, to-from)
 			for i := range *dest {
-				(*dest)[i] = item(v.Items, from+i)
+				(*dest)[i] = v.Items.Number(from + i)
 			}
 		}
 	}}

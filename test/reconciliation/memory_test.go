@@ -1,0 +1,34 @@
+package reconciliation
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// TestInMemory repeats other tests with a trail in memory, in which Go replaces the SQL that counts and joins.
+func TestInMemory(t *testing.T) {
+	for name, test := range map[string]func(*testing.T){
+		"outcomes": TestOutcomes, "fates of keys": TestFatesOfKeys, "only in the log": TestMessageThatOnlyTheLogHas,
+		"failed leader": TestFailedLeader, "recreated topic": TestRecreatedTopic, "regular slices": TestStoreCountsOnlyRegularSlices,
+		"invalid origin": TestCopyWithAnInvalidOriginPosition, "outline": TestOutline, "irregular slice": TestIrregularSliceIsSubdivided,
+		"slices and chunks": TestSeveralSlicesAndChunks, "removed group": TestRemovedBrokerGroup, "simulator": TestMatchesSimulator,
+	} {
+		t.Run(name, test)
+	}
+}
+
+func isInMemory(t testing.TB) bool { return strings.HasPrefix(t.Name(), "TestInMemory/") }
+
+// openInMemory is openStore for TestInMemory.
+func openInMemory(t testing.TB, removals trail.Removals) *clickhouse.Reader {
+	s, err := clickhouse.OpenInMemory(clickhouse.Options{KeepFor: keepFor, Removals: func() trail.Removals { return removals }},
+		clickhouse.Memory{Bytes: 1 << 30, Flush: func(context.Context) error { return nil }})
+	must(t, err)
+	s.Follow(func() trail.Status { return trail.Status{ShippedToMicros: time.Now().UnixMicro()} })
+	return s.Read(trail.Everything)
+}

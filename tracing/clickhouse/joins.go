@@ -1,0 +1,53 @@
+package clickhouse
+
+import (
+	"context"
+
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
+	"github.com/contrailmq/contrail/tracing/recent"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// joined returns a condition whose SQL has subqueries. Only a server can evaluate those, so a store in memory calls inGo instead,
+// which reads their rows and returns the same condition. s must be steady.
+func (s *Reader) joined(sql string, inGo func() (expr.Bool, error)) (expr.Bool, error) {
+	if s.memory == nil {
+		return expr.OnServer(sql), nil
+	}
+	return inGo()
+}
+
+// atOffsetsOf returns the SQL condition for the messages in some ranges, which are a source of deliveries or settlements.
+func atOffsetsOf(ranges string) string {
+	return "(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id, arrayJoin(range(greatest(from_offset, 0), to_offset)) FROM " +
+		ranges + ")"
+}
+
+// queueOffsets holds a set of offsets for each queue.
+type queueOffsets map[trail.QueueRef]trail.Offsets
+
+func (all queueOffsets) add(queue trail.QueueRef, from, to int64) {
+	offsets := all[queue]
+	offsets.Add(from, to)
+	all[queue] = offsets
+}
+
+// hasMessage returns the condition for the messages at the offsets. It has no SQL.
+func (all queueOffsets) hasMessage() expr.Bool {
+	return expr.InGo(func(s *recent.Segment) func(int) bool {
+		broker, topic, queue, offset := col.Broker.Eval(s), col.Topic.Eval(s), col.QueueID.Eval(s), col.QueueOffset.Eval(s)
+		return func(row int) bool {
+			return all[trail.QueueRef{Broker: broker(row), Topic: topic(row), QueueID: int32(queue(row))}].Has(offset(row))
+		}
+	})
+}
+
+// offsetsIn returns the offsets of a scan of the deliveries or the settlements.
+func (s *Reader) offsetsIn(ctx context.Context, ranges scan) (queueOffsets, error) {
+	var queue trail.QueueRef
+	var r trail.Range
+	all := queueOffsets{}
+	return all, s.each(ctx, ranges, func() { all.add(queue, r.From, r.To) },
+		append(queueFields(&queue), col.FromOffset.To(&r.From), col.ToOffset.To(&r.To))...)
+}
