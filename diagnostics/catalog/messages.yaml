@@ -698,6 +698,9 @@ fact.both-sites:
 fact.site-unreachable:
   en: "the other site has been unreachable since {gapFrom:time}, and may have been promoted"
   zh: "另一站点自 {gapFrom:time} 起无法连接，可能已被提升为主站点"
+fact.other-nodes:
+  en: "the trail is in memory, and has only this node's records"
+  zh: "消息轨迹保存在内存中，只有本节点的记录"
 fact.no-leader:
   en: "{brokerGroup} has no leader that this node can reach"
   zh: "本节点无法连接到 {brokerGroup} 的主节点"

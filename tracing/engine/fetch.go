@@ -42,7 +42,7 @@ var published = map[string]artifact{
 var loaders = map[string]string{"amd64": "/lib64/ld-linux-x86-64.so.2", "arm64": "/lib/ld-linux-aarch64.so.1"}
 
 // ErrPlatform is returned on platforms that do not support the embedded engine.
-var ErrPlatform = fmt.Errorf("the embedded ClickHouse engine requires Linux with glibc on amd64 or arm64, but this is %s/%s; configure a ClickHouse server instead, or run without a trail store",
+var ErrPlatform = fmt.Errorf("the embedded ClickHouse engine requires Linux with glibc on amd64 or arm64, but this is %s/%s; set trail.engine to memory or to a ClickHouse server",
 	runtime.GOOS, runtime.GOARCH)
 
 // FetchError reports which step of fetching the library failed.
@@ -127,6 +127,9 @@ func Progress(done, total int64) string {
 	}
 	return fmt.Sprintf("%d of %d MiB", done>>20, total>>20)
 }
+
+// Available reports whether the engine can run on this platform.
+func Available() bool { return supported() == nil }
 
 func supported() error {
 	if runtime.GOOS != "linux" || loaders[runtime.GOARCH] == "" {

@@ -45,6 +45,8 @@ func (c *BackupSource) Serve(t *Set) {
 	switch {
 	case t == nil:
 		c.unavailable.Store(new("the trail is disabled (trail.engine: off)"))
+	case t.o.Memory != nil:
+		c.unavailable.Store(new("the trail is only in memory (trail.engine: memory)"))
 	case t.o.Server != nil:
 		c.unavailable.Store(new("the trail is in an external ClickHouse server (trail.engine); back it up with ClickHouse's BACKUP command"))
 	default:

@@ -21,6 +21,9 @@ const (
 	enginePollInterval  = 20 * time.Millisecond // how often a starting engine is checked
 )
 
+// engineDirName is the directory of the embedded engine, in the trail's directory.
+const engineDirName = "engine"
+
 const errEngineStarting = trail.Starting("the embedded engine is starting")
 
 func (t *Set) setNoEngineReason(reason error) { t.noEngineReason.Store(&reason) }

@@ -29,6 +29,9 @@ const (
 
 // hold returns the function for ship.Options.Hold, which says how long a block of some size may be held.
 func (t *Set) hold(r *replica) func(bytes int) time.Duration {
+	if t.o.Memory != nil { // every query has the rows written
+		return func(int) time.Duration { return minHold }
+	}
 	if r.readers == nil {
 		return nil
 	}

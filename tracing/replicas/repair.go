@@ -51,7 +51,7 @@ var (
 	errUnusable    = errors.New("the trail engine cannot use its damaged directory")
 )
 
-func (k *keeper) engineDir() string  { return filepath.Join(k.t.o.Dir, "engine") }
+func (k *keeper) engineDir() string  { return filepath.Join(k.t.o.Dir, engineDirName) }
 func (k *keeper) damagedDir() string { return filepath.Join(k.t.o.Dir, "damaged") }
 
 func (k *keeper) keepFor() time.Duration {

@@ -28,8 +28,9 @@ import (
 type Options struct {
 	Node string // this node's name
 	Dir  string // the trail's directory
-	// Server is the external ClickHouse server that stores the trail. If it is nil, embedded engines do.
+	// Server is the external ClickHouse server that stores the trail. If it and Memory are nil, embedded engines do.
 	Server *clickhouse.Options
+	Memory *Memory
 	// Nodes lists the nodes that run an engine, trail.node first. A single node is node 0.
 	Nodes       []uint64
 	KeepFor     time.Duration
@@ -70,7 +71,7 @@ type Cluster struct {
 	AskHeld func(node uint64, q HeldRequest, timeout time.Duration) ([]byte, error)
 }
 
-// A Set is the trail's storage as one node sees it: one or two embedded engines, or an external ClickHouse server.
+// A Set is the trail's storage as one node sees it: one or two embedded engines, an external ClickHouse server, or its own memory.
 type Set struct {
 	o        Options
 	store    *clickhouse.Store // for queries; with two replicas, it routes them to one
@@ -111,6 +112,10 @@ type replica struct {
 	mu       sync.Mutex
 	shippers map[string]*ship.Shipper // by broker group
 	stopped  map[string]error         // why shipping stopped, by broker group
+}
+
+func newReplica() *replica {
+	return &replica{shippers: map[string]*ship.Shipper{}, stopped: map[string]error{}}
 }
 
 // Open connects to the replicas, and starts this node's engine if it has one. It does not wait for the engine, whose
@@ -157,9 +162,12 @@ func (t *Set) onClose(f func() error) { t.closers = append(t.closers, f) }
 
 // openReplicas opens the stores that this node writes to, and the one that it queries.
 func (t *Set) openReplicas(ctx context.Context) error {
+	if t.o.Memory != nil {
+		return t.openMemory()
+	}
 	open := func(o clickhouse.Options) (*clickhouse.Store, error) {
-		o.KeepFor, o.Log, o.OwnHeader, o.Elsewhere, o.Born = t.o.KeepFor, t.o.Log, engine.ReadersHeader, t.o.Elsewhere, t.o.Born
-		o.IDHasher, o.Removals = t.o.IDHasher, t.o.Removals
+		o = t.withSettings(o)
+		o.OwnHeader = engine.ReadersHeader
 		// One node's setting must not erase every replica. An embedded engine's keeper decides for that engine.
 		c := t.o.Cluster
 		o.Guest = c != nil && (t.o.Server == nil || slices.ContainsFunc(c.IDs, func(id uint64) bool { return id < c.ID }))
@@ -170,20 +178,20 @@ func (t *Set) openReplicas(ctx context.Context) error {
 		return s, err
 	}
 	add := func(r *replica, o clickhouse.Options) (err error) {
-		r.shippers, r.stopped = map[string]*ship.Shipper{}, map[string]error{}
 		r.store, err = open(o)
 		t.replicas, t.store, r.queries = append(t.replicas, r), r.store, r.store
 		return err
 	}
 	if t.o.Server != nil {
-		return add(&replica{}, *t.o.Server)
+		return add(newReplica(), *t.o.Server)
 	}
 	first, err := t.firstTrailNode()
 	if err != nil {
 		return err
 	}
 	for _, id := range t.o.Nodes {
-		r := &replica{node: id, standby: id != first, dial: t.dial}
+		r := newReplica()
+		r.node, r.standby, r.dial = id, id != first, t.dial
 		if t.o.Cluster == nil || id == t.o.Cluster.ID {
 			t.keeper = &keeper{t: t, replica: r, started: time.Now()}
 		} else {
@@ -211,6 +219,13 @@ func (t *Set) openReplicas(ctx context.Context) error {
 	}
 	t.store = clickhouse.Routed(t.store, t.route)
 	return nil
+}
+
+// withSettings adds the options that do not depend on where the trail is stored.
+func (t *Set) withSettings(o clickhouse.Options) clickhouse.Options {
+	o.KeepFor, o.Log, o.Elsewhere, o.Born = t.o.KeepFor, t.o.Log, t.o.Elsewhere, t.o.Born
+	o.IDHasher, o.Removals = t.o.IDHasher, t.o.Removals
+	return o
 }
 
 // engineOptions returns the options of a store in an embedded engine. It assumes that another node's machine is like this one.

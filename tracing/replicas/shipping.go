@@ -38,6 +38,16 @@ type BrokerGroup struct {
 	Inherited ship.Inherited
 }
 
+// leaderName returns the function for ship.Options.LedBy.
+func (g *BrokerGroup) leaderName(nodeName func(uint64) string) func(term uint64) string {
+	return func(term uint64) string {
+		if id := g.LedBy(term); id != 0 {
+			return nodeName(id)
+		}
+		return ""
+	}
+}
+
 // StartShipping ships the rows of the broker groups to every replica until StopShipping is called. tee, which may be
 // nil, receives the rows too.
 func (t *Set) StartShipping(ctx context.Context, tee trail.Sink, groups ...BrokerGroup) {
@@ -85,12 +95,14 @@ func (t *Set) Ship(g BrokerGroup) {
 	t.stopGroup.Store(g.Name, func() { cancel(); shippers.Wait() })
 	release := shareJournal(g.Journal, len(t.replicas))
 	for i, r := range t.replicas {
-		o := ship.Options{Release: release[i], Restarted: g.Restarted, BlockBytes: t.o.BlockBytes, Recent: t.recentLimits()}
+		o := ship.Options{FS: vfs.OS{}, Release: release[i], Restarted: g.Restarted, BlockBytes: t.o.BlockBytes, Recent: t.recentLimits()}
+		if t.o.Memory != nil {
+			o = t.memoryShipping()
+		} else if t.ownsStore() {
+			o.Reload = r.store.Reload
+		}
 		if i == 0 { // spans are exported once
 			o.Tee, o.Shipped = t.tee, telemetry.Shipped
-		}
-		if t.ownsStore() {
-			o.Reload = r.store.Reload
 		}
 		if peer := t.peer(r); peer != nil {
 			o.Peer = &ship.Peer{Store: peer.store, Dir: t.shipDir(peer, g.Name)}
@@ -115,7 +127,7 @@ func (t *Set) Ship(g BrokerGroup) {
 
 func (t *Set) ship(ctx context.Context, r *replica, g *BrokerGroup, o ship.Options) error {
 	c := t.o.Cluster
-	o.Log, o.Journal, o.Store, o.FS, o.Dir = g.Log, g.Journal, r.store.WriterOf(g.Name), vfs.OS{}, t.shipDir(r, g.Name)
+	o.Log, o.Journal, o.Store, o.Dir = g.Log, g.Journal, r.store.WriterOf(g.Name), t.shipDir(r, g.Name)
 	o.Broker, o.Node, o.Logger, o.Linger, o.Hold = g.Name, t.o.Node, t.o.Log, t.o.Linger, t.hold(r)
 	o.HeldPoll, o.IDs = heldPoll, g.IDs
 	if c != nil {
@@ -127,12 +139,10 @@ func (t *Set) ship(ctx context.Context, r *replica, g *BrokerGroup, o ship.Optio
 		o.Logger = t.o.Log.With("trail_node", r.node)
 		o.Leads, o.Group = g.Leads, fmt.Sprintf("%s/%s/%x", g.Cluster, g.Name, g.Born())
 		o.Inherited = g.Inherited
-		o.LedBy = func(term uint64) string {
-			if id := g.LedBy(term); id != 0 {
-				return c.NodeName(id)
-			}
-			return ""
-		}
+		o.LedBy = g.leaderName(c.NodeName)
+	}
+	if m := t.o.Memory; m != nil && m.NodeName != nil {
+		o.LedBy = g.leaderName(m.NodeName)
 	}
 	shipper, err := ship.New(o)
 	if err != nil {

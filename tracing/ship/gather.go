@@ -87,6 +87,9 @@ func (s *Shipper) loadProgress(ctx context.Context) (err error) {
 		return err
 	}
 	s.saved.Incarnation = newIncarnation()
+	if s.o.Rebuilds && s.o.Journal != nil {
+		return s.recordJournalStart(ctx)
+	}
 	damaged := errors.Is(err, statefile.ErrDamaged)
 	if damaged {
 		s.o.Logger.Warn("rebuilding a damaged checkpoint from the trail", "err", err)

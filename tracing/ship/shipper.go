@@ -59,6 +59,8 @@ type Options struct {
 	// rebuilt from the store, as a damaged one always is.
 	Restarted bool
 
+	// Rebuilds reports that the store starts empty with each process. Without a checkpoint, shipping starts with the oldest records.
+	Rebuilds bool
 	// Peer is the other replica of the trail, which has a shipper of its own on this node; nil if there is none.
 	Peer *Peer
 	// Release is called when this shipper no longer needs the journal records before seq. If Release is nil, the

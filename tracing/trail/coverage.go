@@ -38,6 +38,7 @@ const (
 	GapSplit           = "both-sites"       // the old site may still have served clients after a forced promotion
 	GapSiteUnreachable = "site-unreachable" // the standby site is unreachable, and may have been promoted
 	GapRemoved         = "removed-early"    // the broker group was removed before its last records were stored
+	GapOtherNodes      = "other-nodes"      // the trail is in the memory of one node of a cluster
 	GapNoLeader        = "no-leader"        // the broker group has no leader that this node can reach
 )
 

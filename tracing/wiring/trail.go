@@ -48,7 +48,10 @@ func (t *Trail) Open(ctx context.Context, o Options, l *stops.List) (*replicas.S
 		l.Go(ctx, t.idKey.Run)
 		o.IDHasher = t.idKey.Hasher
 	}
-	if s.Net != nil {
+	if s.Net != nil && o.Memory != nil {
+		o.Memory.NodeName = s.NodeName
+		o.Elsewhere = func() []trail.Gap { return append(t.elsewhere(), t.gapsOfOtherNodes()...) }
+	} else if s.Net != nil {
 		o.Cluster = &replicas.Cluster{ID: s.Self, IDs: s.IDs(), TrailNode: o.TrailNode, Reports: &t.Reports,
 			NodeName: s.NodeName, Dial: s.Net.Dial, Connected: s.Net.Connected,
 			BrokerGroups: s.Names, GroupsLedBy: s.LedBy, HoldsReplica: s.HoldsReplica, AskHeld: t.askHeld}
@@ -60,7 +63,7 @@ func (t *Trail) Open(ctx context.Context, o Options, l *stops.List) (*replicas.S
 	l.AddCloser(set.Close)
 	t.set = set
 	t.Backup.Serve(set)
-	if s.Net != nil {
+	if o.Cluster != nil {
 		t.shared.Store(set)
 	}
 	return set, nil

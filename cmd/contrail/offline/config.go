@@ -210,6 +210,8 @@ func describeBrokers(c *config.Config, say func(string, ...any)) error {
 	switch c.Trail.Engine {
 	case config.TrailOff:
 		say("does not record a trail")
+	case config.TrailMemory:
+		say("keeps up to %v of its own trail in memory, and rebuilds that from the log at each start", c.MemoryBudget().Rows)
 	case config.TrailEmbedded:
 		if nodes := c.TrailNodes(); !slices.Contains(nodes, c.Replication.ID) {
 			by := fmt.Sprint("node ", nodes[0])

@@ -39,7 +39,7 @@ func TestCheckErrors(t *testing.T) {
 		"trail: {standbyNode: 2}":                    "invalid trail.standbyNode 2",
 		"trail: {keepFor: -1h}":                      "trail.keepFor -1h0m0s: must be at least 1m0s",
 		"broker: a/b":                                `invalid broker "a/b"`,
-		"trail: {engine: 'mysql://x'}":               "must be embedded, off or clickhouse://",
+		"trail: {engine: 'mysql://x'}":               "must be embedded, memory, off or clickhouse://",
 		"remoting: {advertise: nowhere}":             `remoting.advertise: "nowhere" is not ip:port`,
 		"console: {traceURL: 'http://t/trace'}":      `invalid console.traceURL "http://t/trace": must be a URL that contains {traceId}`,
 		"console: {traceURL: 't/{traceId}'}":         "console.traceURL",

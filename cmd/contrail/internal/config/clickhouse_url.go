@@ -127,5 +127,5 @@ func checkShardsDisjoint(list string) error {
 	return nil
 }
 
-var errNoClickhouse = errors.New("invalid trail.engine: must be embedded, off or " +
+var errNoClickhouse = errors.New("invalid trail.engine: must be embedded, memory, off or " +
 	"clickhouse://user:password@host:port/database")

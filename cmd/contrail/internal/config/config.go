@@ -160,7 +160,7 @@ func Default() Config {
 	c.Audit = defaultAudit()
 	c.Logging = Logging{Level: "info", Format: "text"}
 	c.Shutdown.DrainFor = defaultDrain
-	c.Trail.Engine, c.Trail.KeepFor = TrailEmbedded, Duration(7*24*time.Hour)
+	c.Trail.Engine, c.Trail.KeepFor = defaultTrailEngine(), Duration(7*24*time.Hour)
 	c.Trail.Replicas, c.Trail.BusinessIDs = 2, true
 	c.Trail.OTLP.Protocol, c.Trail.OTLP.Sample, c.Telemetry.Protocol = telemetry.ProtocolHTTP, sampleDefault,
 		telemetry.ProtocolHTTP

@@ -20,6 +20,9 @@ const (
 	// engineOverhead is what the engine's process uses beyond the limit that ClickHouse enforces.
 	engineOverhead  = 64 << 20
 	minBrokerMemory = 192 << 20
+	// A trail in memory takes about 270 bytes for each message.
+	minTrailInMemory     = 1 << 20
+	defaultTrailInMemory = 128 << 20
 )
 
 // A MemoryBudget says how a node divides its memory.
@@ -28,6 +31,7 @@ type MemoryBudget struct {
 	Source string // "memoryBytes", "cgroup", "machine" or "assumed"
 	Broker Size
 	Engine Size // 0 without the embedded engine
+	Rows   Size // 0 unless the trail is in memory; part of Broker, because it is in the same process
 	// Overcommitted reports that the parts may together need more than Total.
 	Overcommitted bool
 }
@@ -59,6 +63,10 @@ func (c *Config) divideMemory(available Size, source string) MemoryBudget {
 	// An engine rarely uses all of its limit, so a large trail.memoryBytes must not starve the broker.
 	b.Broker = wholeMiB(max(rest, b.Total/3, minBrokerMemory))
 	b.Overcommitted = b.Broker > rest
+	if c.Is(RoleBroker) && c.Trail.Engine == TrailMemory {
+		b.Rows = cmp.Or(c.Trail.MemoryBytes, min(defaultTrailInMemory, wholeMiB(b.Broker/4)))
+		b.Overcommitted = b.Overcommitted || b.Rows > b.Broker/2
+	}
 	return b
 }
 
@@ -68,7 +76,10 @@ func (c *Config) checkMemory() error {
 	if n := c.MemoryBytes; n != 0 && n < minMemory {
 		return fmt.Errorf("invalid memoryBytes %d: must be at least %d", n, minMemory)
 	}
-	if n := c.Trail.MemoryBytes; n != 0 && n < minEngineMemory {
+	if n := c.Trail.MemoryBytes; n != 0 && n < minTrailInMemory && c.Trail.Engine == TrailMemory {
+		return fmt.Errorf("invalid trail.memoryBytes %d: must be at least %d", n, minTrailInMemory)
+	}
+	if n := c.Trail.MemoryBytes; n != 0 && n < minEngineMemory && c.Trail.Engine != TrailMemory {
 		return fmt.Errorf("invalid trail.memoryBytes %d: must be at least %d, or merges of large parts fail", n,
 			minEngineMemory)
 	}

@@ -9,18 +9,19 @@ import (
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/engine"
 )
 
 // trailConfig holds the settings of the trail and its engine.
 type trailConfig struct {
-	// embedded, off, or the address of a ClickHouse (clickhouse://user:password@host:port/database)
+	// embedded, memory, off, or the address of a ClickHouse (clickhouse://user:password@host:port/database)
 	Engine       string   `yaml:"engine"`
 	PasswordFile string   `yaml:"passwordFile"` // file with the password of the ClickHouse user
 	CA           string   `yaml:"ca"`           // PEM file that replaces the system's CAs for the ClickHouse servers
 	KeepFor      Duration `yaml:"keepFor"`
 	// BusinessIDs makes the node index the business IDs in messages, and search by them.
 	BusinessIDs bool `yaml:"businessIds"`
-	MemoryBytes Size `yaml:"memoryBytes"` // memory limit of the embedded engine; 0 derives it from the budget
+	MemoryBytes Size `yaml:"memoryBytes"` // limits the embedded engine or the trail in memory; 0 for the default
 	// Node is the node whose embedded engine stores the trail. 0 selects the first initial member.
 	Node uint64 `yaml:"node"`
 	// Replicas is 2 if a second node of a cluster keeps the trail too, and otherwise 1.
@@ -35,7 +36,21 @@ type trailConfig struct {
 const (
 	TrailOff      = "off"
 	TrailEmbedded = "embedded"
+	TrailMemory   = "memory"
 )
+
+// defaultTrailEngine returns the default of trail.engine on this platform.
+func defaultTrailEngine() string {
+	if engine.Available() {
+		return TrailEmbedded
+	}
+	return TrailMemory
+}
+
+// HasTrailServer reports whether trail.engine is the address of a ClickHouse server.
+func (c *Config) HasTrailServer() bool {
+	return !slices.Contains([]string{TrailOff, TrailEmbedded, TrailMemory}, c.Trail.Engine)
+}
 
 // checkTrail runs the checks that the trail store makes when a node opens it.
 func (c *Config) checkTrail() (err error) {
@@ -43,10 +58,10 @@ func (c *Config) checkTrail() (err error) {
 		return nil
 	}
 	o := clickhouse.Options{Addr: TrailEmbedded}
-	if c.Trail.Engine != TrailEmbedded {
+	if c.HasTrailServer() {
 		o, err = c.trailAddress()
 	} else if c.Trail.PasswordFile != "" || c.Trail.CA != "" {
-		err = errors.New("trail.passwordFile and trail.ca need a ClickHouse server, but trail.engine is embedded")
+		err = errors.New("trail.passwordFile and trail.ca need a ClickHouse server, but trail.engine is " + c.Trail.Engine)
 	}
 	if err != nil || !c.Is(RoleBroker) {
 		return err

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/tracing/replicas"
 )
 
 // always holds the settings of every temporary node, apart from its directory and its addresses.
@@ -42,6 +43,10 @@ func configure(o *Options, dir string, at addresses) (config.Config, error) {
 	c := config.Default()
 	if err := c.Override(nil, append(overrides, o.Settings...)...); err != nil {
 		return c, err
+	}
+	// The trail in memory needs no download and starts at once. A directory that has the engine's data would seem to have lost it.
+	if c.Source("trail.engine") == "" && !replicas.HasEngineData(c.TrailDir()) {
+		c.Trail.Engine = config.TrailMemory
 	}
 	if c.Trail.Engine == config.TrailOff { // errors would have nowhere to go
 		c.OTLP.Listen = ""

@@ -28,7 +28,10 @@ func (n *node) startTrail(ctx context.Context) (err error) {
 	o.Options = replicas.Options{Dir: c.TrailDir(), Nodes: c.TrailNodes(), KeepFor: time.Duration(c.Trail.KeepFor),
 		MemoryBytes: int64(n.budget.Engine), ShipDir: c.ShipDir, StandbyShipDir: c.StandbyShipDir,
 		Linger: n.linger, FlushTimeout: n.flushTimeout, BlockBytes: n.budget.TrailBlockBytes(len(n.groups.All()) * len(c.TrailNodes()))}
-	if c.Trail.Engine != config.TrailEmbedded {
+	if c.Trail.Engine == config.TrailMemory {
+		o.Memory = &replicas.Memory{Bytes: int(n.budget.Rows)}
+	}
+	if c.HasTrailServer() {
 		server, err := c.TrailServer()
 		if err != nil {
 			return fmt.Errorf("trail: %w", err)
