@@ -14,6 +14,8 @@
 // memory (see package recent). Their results are grouped and joined in Go. SQL that needs all rows at once, to count
 // many of them, has the shippers write their rows first.
 //
+// A store from OpenInMemory has no server, and Go evaluates all its queries; see memory.go.
+//
 // Search values reach the server as bound parameters or as escaped constants. Every query has limits on
 // time, memory and rows. A query that is interrupted is reported as failed, never as an empty result.
 //

@@ -247,6 +247,7 @@ func (s *Reader) countFailedInGo(ctx context.Context, q trail.LedgerQuery, bound
 			}
 		}, col.Broker.To(&of.broker), col.Position.To(&of.position), col.ID.To(&id))
 	}
+	bounds = slices.Sorted(slices.Values(bounds))
 	var counts fold[trail.FailedCount, trail.FailedCount]
 	for i, of := range byOriginal.keys {
 		key := trail.FailedCount{Broker: of.broker, Bound: -1, Dead: byOriginal.values[i].dead}

@@ -185,7 +185,7 @@ func otherQuestions(ctx context.Context, s *Reader, from, to int64) map[string]f
 			return result(s.CountSendBacks(ctx, trail.SendBackQuery{LedgerQuery: retries, Spans: spans, Of: origins, Originals: ledger}))
 		},
 		"count of records": func() (any, error) { return anyOrder(s.CountRecords(ctx, ledger, spans)) },
-		"count of failed":  func() (any, error) { return anyOrder(s.CountFailed(ctx, ledger, []int64{30 * second, 90 * second})) },
+		"count of failed":  func() (any, error) { return anyOrder(s.CountFailed(ctx, ledger, []int64{90 * second, 30 * second})) },
 		"nearby repeats": func() (any, error) {
 			q := trail.HistoryQuery{FromMicros: from, ToMicros: to, Nearby: true}
 			return visited(func(visit func(*trail.Copies) error) error { return s.Repeats(ctx, q, visit) })

@@ -6,5 +6,7 @@
 // the store every earlier one. A write during the query changes neither fact, so each row is read exactly once
 // without any lock (ADR 14).
 //
+// A trail without ClickHouse keeps all its rows in the same form, in an Archive.
+//
 // Segments and Rows are immutable once they are shared. A Buffer is not safe for concurrent use.
 package recent

@@ -72,6 +72,9 @@ func (f *teamFixture) request(user, line string) (status int, text string) {
 	if err != nil {
 		f.t.Fatal(err)
 	}
+	if bytes.Contains(b, []byte("this needs ClickHouse")) { // a page may report a failed query in a successful response
+		f.t.Errorf("%s does not work with a trail in memory: %.1500s", line, b)
+	}
 	if workbook, err := zip.NewReader(bytes.NewReader(b), int64(len(b))); err == nil {
 		b = nil
 		for _, file := range workbook.File {
@@ -128,7 +131,7 @@ func newTeamFixture(t *testing.T) *teamFixture {
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(receiver.Close)
 	n, _ := startNode(t, func(c *config.Config) {
-		c.Trail.Engine, c.Access.Mode, c.Remoting.VIP, c.Log.SegmentBytes = config.TrailEmbedded, "enforce", false, 32<<20
+		c.Trail.Engine, c.Access.Mode, c.Remoting.VIP, c.Log.SegmentBytes = trailEngineOf(t), "enforce", false, 32<<20
 		c.Remoting.Listen = testenv.FreeAddr(t)
 	})
 	secret, err := os.ReadFile(filepath.Join(n.conf.Dir, meta.AdminSecret))
@@ -174,6 +177,10 @@ func newTeamFixture(t *testing.T) *teamFixture {
 	for _, team := range teams {
 		f.findValues(team)
 	}
+	testenv.Eventually(t, "the applications are inferred", func() bool {
+		_, text := f.request("admin", "/applications")
+		return strings.Contains(text, "alpha-billing") && strings.Contains(text, "omega-billing")
+	})
 	return f
 }
 
@@ -244,4 +251,12 @@ func (f *teamFixture) findValues(team string) {
 	})
 	f.administer(team, `/reconciliation/daily {"topic":"$team-orders","group":"$team-billing"}`)
 	values["report"] = call[struct{ ID string }](f, team+"-user", "/groups/"+team+"-billing/checks {}").ID
+}
+
+// trailEngineOf returns the value of trail.engine for a test's fixture.
+func trailEngineOf(t *testing.T) string {
+	if strings.HasPrefix(t.Name(), "TestInMemory/") {
+		return config.TrailMemory
+	}
+	return config.TrailEmbedded
 }

@@ -40,7 +40,10 @@ func unusedAddrs(t *testing.T, count int) (addrs []string) {
 // runNode runs a node without a trail until stop is called or the test ends. It returns once the console responds.
 func runNode(t *testing.T, c config.Config) (stop func()) {
 	t.Helper()
-	c.Trail.Engine, c.Remoting.VIP, c.Log.SegmentBytes = config.TrailOff, false, 32<<20
+	c.Remoting.VIP, c.Log.SegmentBytes = false, 32<<20
+	if c.Trail.Engine != config.TrailMemory {
+		c.Trail.Engine = config.TrailOff
+	}
 	if err := c.Check(); err != nil {
 		t.Fatal(err)
 	}
