@@ -641,6 +641,9 @@ fact.hole:
 fact.trail-expired:
   en: "the trail no longer has records from before {gapTo:time}"
   zh: "{gapTo:time} 之前的消息轨迹已过期"
+fact.trail-full:
+  en: "the trail in memory is full (trail.memoryBytes), and has dropped records from before {gapTo:time}"
+  zh: "内存中的消息轨迹已达到上限（trail.memoryBytes），{gapTo:time} 之前的部分记录已被丢弃"
 fact.trail-start:
   en: "the trail has no complete records from before {gapTo:time}"
   zh: "{gapTo:time} 之前没有完整的消息轨迹"

@@ -21,8 +21,11 @@ func (s *Reader) coverage(sh *shipping, from, to int64) trail.Coverage {
 		h := &sh.holes[i]
 		g := trail.Gap{Code: trail.GapLost, Broker: h.Broker, FromMicros: h.FromMicros, ToMicros: h.ToMicros,
 			Reason: holeText(h)}
-		if h.Source == trail.SourceLog || h.Source == trail.SourceJournal {
+		switch h.Source {
+		case trail.SourceLog, trail.SourceJournal:
 			g.Source = h.Source
+		case sourceDropped:
+			g.Code = trail.GapFull
 		}
 		c.Add(g)
 	}

@@ -107,9 +107,9 @@ func (m *memory) view() *view {
 	segments, dropped := m.rows.Snapshot()
 	shipped := slices.Clone(m.shipped.values)
 	if dropped.Rows > 0 {
-		shipped = append(shipped, trail.Shipped{AtMicros: dropped.Newest, Node: m.Node, FromMicros: dropped.Oldest, ToMicros: dropped.Newest,
-			NotRecorded: 1, Reason: fmt.Sprintf("the trail in memory is limited to %d MiB, and has dropped its oldest rows; raise trail.memoryBytes",
-				m.Bytes>>20)})
+		shipped = append(shipped, trail.Shipped{AtMicros: dropped.Newest, Node: m.Node, Source: sourceDropped, NotRecorded: 1,
+			FromMicros: dropped.Oldest, ToMicros: dropped.Newest,
+			Reason: fmt.Sprintf("the trail in memory is limited to %d MiB, and has dropped its oldest rows; raise trail.memoryBytes", m.Bytes>>20)})
 	}
 	slices.SortStableFunc(shipped, func(a, b trail.Shipped) int {
 		return cmp.Or(cmp.Compare(min(a.NotRecorded, 1), min(b.NotRecorded, 1)), cmp.Compare(b.ToMicros, a.ToMicros))

@@ -301,7 +301,7 @@ func TestRowsBeyondTheLimitAreAGap(t *testing.T) {
 		writeMixedRows(t, s, seed)
 	}
 	m, err := s.Search(trail.Pin(t.Context()), first)
-	if err != nil || m.Answer != trail.NotRecorded || len(m.Coverage.Gaps) != 1 || m.Coverage.Gaps[0].Code != trail.GapLost {
+	if err != nil || m.Answer != trail.NotRecorded || len(m.Coverage.Gaps) != 1 || m.Coverage.Gaps[0].Code != trail.GapFull {
 		t.Fatalf("beyond the limit: %+v: %v", m, err)
 	}
 	// Every message after the gap is there, for both seeds.

@@ -22,6 +22,8 @@ const (
 	sourceRetention = "retention"
 	// sourceRemoved marks that the store has the whole log of a broker group that was removed. Its to_position is trail.Removal.Version.
 	sourceRemoved = "removed"
+	// sourceDropped marks the hole for the rows that did not fit into a store in memory. No server has such a row.
+	sourceDropped = "dropped"
 )
 
 // extentKey groups the blocks in ship_log by node and source. Every other row is a group of its own.

@@ -23,6 +23,7 @@ const (
 	GapOff             = "trail-off"        // no trail is kept
 	GapLost            = "hole"             // records were lost before they were stored
 	GapExpired         = "trail-expired"    // records are older than the trail's retention
+	GapFull            = "trail-full"       // the trail in memory has dropped its oldest records to stay within its limit
 	GapStart           = "trail-start"      // the trail starts later than the log or the journal
 	GapStopped         = "trail-stopped"    // shipping has stopped
 	GapBehind          = "not-yet"          // records have not been shipped yet
