@@ -14,10 +14,15 @@ import (
 )
 
 // The cost of a garbage collection depends on the memory that holds pointers, and buffers hold none. The heap may
-// therefore grow by as much as that memory between collections, and at least by minGarbage. The minimum keeps a small
-// heap from being collected and returned to the system constantly, which is expensive on virtual machines.
+// therefore grow by as much as that memory between collections, and at least by one of these minimums.
 const (
-	minGarbage   = 128 << 20
+	// ServerGarbage keeps a small heap from being collected and returned to the system constantly, which is expensive on virtual machines.
+	ServerGarbage = 128 << 20
+	// LaptopGarbage is for a node with little traffic, which shares its machine with a build.
+	LaptopGarbage = 4 << 20
+)
+
+const (
 	minGCPercent = 25
 	maxGCPercent = 1600
 )
@@ -30,7 +35,7 @@ const (
 // Govern sets the Go runtime's memory limit, unless GOMEMLIMIT is set, and then runs until ctx is done. After each
 // garbage collection and every checkInterval, it updates l.Heap and, unless GOGC is set, the GC percentage. It also
 // logs a warning for each account that has reached its limit.
-func Govern(ctx context.Context, l *Limits, log *slog.Logger) {
+func Govern(ctx context.Context, l *Limits, minGarbage int64, log *slog.Logger) {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(l.bytes)
 	}
@@ -43,7 +48,7 @@ func Govern(ctx context.Context, l *Limits, log *slog.Logger) {
 		live, scanned := measure()
 		l.SetHeap(live)
 		// Setting the percentage stops the world, so small changes are ignored.
-		if want := gcPercent(live, scanned); paced && 10*max(want-percent, percent-want) > percent {
+		if want := gcPercent(live, scanned, minGarbage); paced && 10*max(want-percent, percent-want) > percent {
 			percent = want
 			debug.SetGCPercent(percent)
 		}
@@ -72,7 +77,7 @@ func Govern(ctx context.Context, l *Limits, log *slog.Logger) {
 }
 
 // gcPercent returns the value of GOGC for a heap with the given live and scanned bytes.
-func gcPercent(live, scanned int64) int {
+func gcPercent(live, scanned, minGarbage int64) int {
 	garbage := max(scanned, minGarbage)
 	return int(min(max(100*garbage/max(live, 1), minGCPercent), maxGCPercent))
 }

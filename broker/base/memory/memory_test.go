@@ -84,7 +84,7 @@ func TestGarbageFollowsTheScannedHeap(t *testing.T) {
 		live, scanned int64
 		want          int
 	}{{0, 0, maxGCPercent}, {128 << 20, 8 << 20, 100}, {1 << 30, 1 << 30, 100}, {4 << 30, 8 << 20, minGCPercent}} {
-		if got := gcPercent(c.live, c.scanned); got != c.want {
+		if got := gcPercent(c.live, c.scanned, ServerGarbage); got != c.want {
 			t.Errorf("%+v: GOGC is %d", c, got)
 		}
 	}
@@ -96,7 +96,7 @@ func TestGovernFollowsTheHeap(t *testing.T) {
 	t.Cleanup(func() { debug.SetMemoryLimit(math.MaxInt64) })
 	l := NewLimits(64 << 20)
 	usual := l.Writes.Limit()
-	go Govern(t.Context(), l, slog.New(slog.DiscardHandler))
+	go Govern(t.Context(), l, ServerGarbage, slog.New(slog.DiscardHandler))
 	held := make([]byte, 60<<20)
 	runtime.GC()
 	testenv.Eventually(t, "the heap is full", func() bool { return l.Heap.Full() && l.Writes.Limit() < usual })

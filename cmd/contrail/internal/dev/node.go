@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/node"
@@ -53,18 +54,18 @@ func startNode(ctx context.Context, o *Options, dir string) (*running, error) {
 func start(ctx context.Context, c config.Config, witnessed bool) (*running, error) {
 	serving, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	n := &running{addresses: addressesOf(&c), cancel: cancel, stopped: make(chan struct{})}
-	var w node.Witness
+	listening := make(chan struct{})
+	host := node.Host{MinGarbage: memory.LaptopGarbage, Listening: func(h node.Handle) {
+		n.Handle = h
+		close(listening)
+	}}
 	if witnessed {
 		n.witness = newWitness()
-		w = n.witness
+		host.Witness = n.witness
 	}
-	listening := make(chan struct{})
 	go func() {
 		defer close(n.stopped)
-		n.err = node.ServeAndTell(serving, c, w, func(h node.Handle) {
-			n.Handle = h
-			close(listening)
-		})
+		n.err = node.ServeIn(serving, c, host)
 	}()
 	select {
 	case <-listening: // only now is it certain that the console's port is this node's

@@ -28,16 +28,20 @@ func Serve(ctx context.Context, c config.Config) error { return ServeUntil(ctx, 
 // ServeUntil is like Serve, but also stops after a signal, once the node's clients have moved to other nodes. A second
 // signal ends that wait.
 func ServeUntil(ctx context.Context, c config.Config, signals <-chan os.Signal) error {
-	return serve(ctx, c, signals, nil, func(Handle) {})
+	return serve(ctx, c, signals, Host{MinGarbage: memory.ServerGarbage, Listening: func(Handle) {}})
 }
 
-// ServeAndTell is like Serve, but calls listening once, when all of the node's ports are open. w may be nil.
-func ServeAndTell(ctx context.Context, c config.Config, w Witness, listening func(Handle)) error {
-	var once sync.Once
-	return serve(ctx, c, nil, w, func(h Handle) { once.Do(func() { listening(h) }) })
+// A Host is the program in whose process a node runs.
+type Host struct {
+	MinGarbage int64        // see memory.Govern
+	Witness    Witness      // may be nil
+	Listening  func(Handle) // called once, when all of the node's ports are open
 }
 
-func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, w Witness, listening func(Handle)) error {
+// ServeIn is like Serve, for a program that does more than run the node.
+func ServeIn(ctx context.Context, c config.Config, host Host) error { return serve(ctx, c, nil, host) }
+
+func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, host Host) error {
 	log := c.Logging.Logger(os.Stderr)
 	slog.SetDefault(log)                   // for packages without a logger of their own
 	slog.SetLogLoggerLevel(slog.LevelWarn) // net/http reports its errors through package log
@@ -56,11 +60,12 @@ func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, w Wit
 	if used := c.Variables(); len(used) > 0 {
 		log.Info("using settings from the environment", "variables", used)
 	}
+	var first sync.Once
 	for {
 		running, cancel := context.WithCancelCause(ctx)
 		n := newNode(c, log)
-		n.hangups, n.cancel, n.terminate, n.witness = hangups, cancel, terminate, w
-		err := n.run(running, func() { listening(Handle{n}) })
+		n.hangups, n.cancel, n.terminate, n.witness = hangups, cancel, terminate, host.Witness
+		err := n.run(running, host.MinGarbage, func() { first.Do(func() { host.Listening(Handle{n}) }) })
 		cancel(nil)
 		if ctx.Err() != nil || n.terminated() || !errors.Is(context.Cause(running), errRestart) {
 			return err
@@ -73,11 +78,11 @@ func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, w Wit
 }
 
 // run starts the components, and stops them when ctx is canceled.
-func (n *node) run(ctx context.Context, listening func()) error {
+func (n *node) run(ctx context.Context, minGarbage int64, listening func()) error {
 	n.divideMemory()
 	governing, stopGoverning := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopGoverning()
-	go memory.Govern(governing, n.memory, n.log)
+	go memory.Govern(governing, n.memory, minGarbage, n.log)
 	err := n.startUnlessTerminated(ctx)
 	if err == nil {
 		n.logReady()
