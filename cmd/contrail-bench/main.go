@@ -13,7 +13,8 @@ import (
 func main() {
 	c := &cobra.Command{Use: "contrail-bench", Short: "Measure Contrail, and compare it with other brokers",
 		SilenceUsage: true, SilenceErrors: true}
-	c.AddCommand(steadyCommand(), tableCommand(), questionsCommand(), everydayCommand(), companyCommand(), idsCommand(), sendCommand())
+	c.AddCommand(steadyCommand(), tableCommand(), questionsCommand(), everydayCommand(), companyCommand(), idsCommand(), devCommand(),
+		sendCommand())
 	if err := c.Execute(); err != nil {
 		fmt.Fprintln(os.Stderr, "contrail-bench:", err)
 		os.Exit(1)

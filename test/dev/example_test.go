@@ -7,10 +7,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/contrailmq/contrail/test/harness"
 )
@@ -25,44 +23,35 @@ func example(t testing.TB) string {
 	return dir
 }
 
-func inExample(t testing.TB, dir string, command ...string) string {
-	t.Helper()
-	cmd := exec.Command(harness.Binary(t), append([]string{"dev", "--fast", "--"}, command...)...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "JAVA_TOOL_OPTIONS=-Drocketmq.log.root="+dir)
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v:\n%s", err, out)
-	}
-	return string(out)
-}
-
-func TestTheSpringBootExample(t *testing.T) {
-	mustMatch(t, inExample(t, example(t), "mvn", "-B", "test"), `Tests run: 3, Failures: 0, Errors: 0, Skipped: 0`,
-		`dead letters:\n +1 +payments in billing +order-3 .*\n$`)
-}
-
-// BenchmarkAddedTime compares the example's whole run with the time that Maven alone takes against a node that has already started.
-func BenchmarkAddedTime(b *testing.B) {
-	dir := example(b)
-	inExample(b, dir, "mvn", "-B", "test") // downloads and compiles
-	const onStartedNode = `until curl -s --noproxy '*' $CONTRAIL_SERVER/api/v1/trail | grep -q '"storeUp":true'; do sleep 0.1; done; sleep 2
-		began=$(date +%s%N); mvn -B -o test; echo $(($(date +%s%N) - began)) > took`
-	var whole, alone []time.Duration
-	for b.Loop() {
-		began := time.Now()
-		inExample(b, dir, "mvn", "-B", "-o", "test")
-		whole = append(whole, time.Since(began))
-		inExample(b, dir, "bash", "-euc", onStartedNode)
-		text, _ := os.ReadFile(filepath.Join(dir, "took"))
-		nanos, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+// inExample runs Maven's tests with contrail dev, and with cache as Contrail's cache. Offline, it has only a loopback interface.
+func inExample(t *testing.T, dir, cache string, offline bool) (string, error) {
+	command := []string{harness.Binary(t), "dev", "--fast", "--strict", "--", "mvn", "-B", "test"}
+	if offline {
+		ownNetwork, err := filepath.Abs("../scripts/ownnet.sh")
 		if err != nil {
-			b.Fatal(err)
+			t.Fatal(err)
 		}
-		alone = append(alone, time.Duration(nanos))
+		command = slices.Concat([]string{ownNetwork}, command, []string{"-o"})
 	}
-	median := func(all []time.Duration) float64 { return slices.Sorted(slices.Values(all))[len(all)/2].Seconds() }
-	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(median(whole), "s-whole")
-	b.ReportMetric(median(alone), "s-maven")
-	b.ReportMetric(median(whole)-median(alone), "s-added")
+	cmd := exec.Command(command[0], command[1:]...)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "JAVA_TOOL_OPTIONS=-Drocketmq.log.root="+dir, "CONTRAIL_CACHE="+cache)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+func TestTheSpringBootExampleNeedsNoDownload(t *testing.T) {
+	dir, cache := example(t), t.TempDir()
+	output, err := inExample(t, dir, cache, true)
+	if err != nil && strings.Contains(output, "offline mode") { // Maven has yet to download the example's dependencies
+		if output, err = inExample(t, dir, cache, false); err == nil {
+			output, err = inExample(t, dir, cache, true)
+		}
+	}
+	if err != nil {
+		t.Fatalf("%v:\n%s", err, output)
+	}
+	mustMatch(t, output, `Tests run: 3, Failures: 0, Errors: 0, Skipped: 0`, `expected dead letters:\n +1 +payments in billing +order-3 .*\n$`)
+	if cached, err := os.ReadDir(cache); err != nil || len(cached) > 0 {
+		t.Errorf("the cache has %v: %v", cached, err)
+	}
 }

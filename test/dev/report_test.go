@@ -40,6 +40,13 @@ func TestStrictJudgesWhatClientsReceived(t *testing.T) {
 	}
 }
 
+// The scenario's gRPC consumers pop three lite topics, and one message arrives after they have unsubscribed.
+func TestPoppedMessagesAreReceived(t *testing.T) {
+	t.Parallel()
+	output := newRun(t, `$grpcclient $ROCKETMQ_ENDPOINTS lite a-`, "--fast", "--strict", "--set=grpc.pollMax=1s").finish(t, 1)
+	mustMatch(t, output, `no group received:\n +1 +a-lite .*\ncontrail: the run`)
+}
+
 func TestAReportLeavesOutEarlierRuns(t *testing.T) {
 	t.Parallel()
 	flags := []string{"--strict", "--set=dir=" + t.TempDir()}
