@@ -69,7 +69,7 @@ func (s *Sources) recheck(ctx context.Context, j *Job, h *flows.History, message
 	}
 	current := *j
 	current.StartedAt = 0
-	found, err := s.selectStored(ctx, &current, &j.Request.Selection, "", ids)
+	found, err := s.selectStored(trail.Pin(ctx), &current, &j.Request.Selection, "", ids)
 	if err != nil {
 		return nil, err
 	}

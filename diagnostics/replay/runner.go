@@ -117,7 +117,7 @@ func (w *work) step(ctx context.Context) (time.Duration, error) {
 	j := &w.job
 	switch {
 	case !w.selected:
-		all, err := w.Select(ctx, j)
+		all, err := w.Select(trail.Pin(ctx), j) // its coverage and all its pages must describe the same rows
 		if err != nil {
 			return 0, err
 		}

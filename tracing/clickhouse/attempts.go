@@ -321,25 +321,25 @@ func (s *Reader) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, 
 const rowsPerMessage = 40
 
 // byReports returns the condition for the messages that q selects by a state that depends on reports or by its error, or True if
-// it has neither. It examines the reports that arrived between two times, for at most budget if that is not 0. group may be empty. complete
-// is false if a limit has ended the search early.
+// it has neither. It examines the reports that arrived between two times, for at most budget if that is not 0. group may be empty. missing
+// is not nil if a limit has ended the search early, or if reports are lost.
 func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, topics []string, from, to int64,
-	budget time.Duration) (where expr.Bool, complete bool, err error) {
+	budget time.Duration) (where expr.Bool, missing *trail.Gap, err error) {
 	retried := q.State == trail.StateRetriedAfterError
 	if q.State != trail.StateSwallowed && !retried && q.Error == "" {
-		return expr.True, true, nil
+		return expr.True, nil, nil
 	}
 	began, wanted := time.Now(), strings.ToLower(strings.TrimSpace(q.Error))
 	among := trail.AttemptQuery{Topics: topics, Group: group, FromMicros: from - maxClockSkew, ToMicros: to, Failed: true, Error: wanted,
 		NotDead: retried, Limit: maxErrorMessages}
 	candidates, err := s.Reported(ctx, among)
-	complete = len(candidates) < maxErrorMessages
+	complete := len(candidates) < maxErrorMessages
 	if soon := q.ToMicros + reportDelay.Microseconds(); !complete && soon < to { // later errors must not crowd out those of the range
 		among.ToMicros = soon
 		candidates, err = s.Reported(ctx, among)
 	}
 	if err != nil {
-		return expr.False, false, err
+		return expr.False, nil, err
 	}
 	selects := func(a trail.Attempt) bool {
 		if retried {
@@ -356,7 +356,7 @@ func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, to
 		}
 		found, err := s.Attempts(ctx, chunk)
 		if err != nil {
-			return expr.False, false, err
+			return expr.False, nil, err
 		}
 		for id, all := range found {
 			if q.State == trail.StateDead { // as in the list of dead letters
@@ -367,5 +367,9 @@ func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, to
 			}
 		}
 	}
-	return col.ID.In(ids...), complete, nil
+	missing = s.lostReports(q.FromMicros)
+	if !complete {
+		missing = &trail.Gap{Code: trail.GapTruncated, Reason: "only the messages with the newest errors were examined: add a topic, a group or an error"}
+	}
+	return col.ID.In(ids...), missing, nil
 }

@@ -21,7 +21,8 @@ import (
 const (
 	shapesSpan    = 10 * time.Minute
 	maxShapes     = 20
-	keysOfTopic   = 500 // from which shapes are learned
+	keysOfTopic   = 100     // from which shapes are learned
+	maxShapeRows  = 100_000 // of all topics, from a server
 	maxAffixRunes = 60
 )
 
@@ -173,7 +174,7 @@ func (s *Reader) guessKeys(ctx context.Context, q trail.FindQuery) ([]string, er
 	var keys []string
 	read, counts := map[string]int{}, map[keyShape]int{}
 	rows := messageRows.between(q.ToMicros-shapesSpan.Microseconds(), q.ToMicros, expr.Not(col.Topic.HasPrefix("RMQ_SYS_")), hasKeys).streamed()
-	rows.storedLimit = fmt.Sprint(keysOfTopic, " BY topic")
+	rows.storedLimit = fmt.Sprint(keysOfTopic, " BY topic LIMIT ", maxShapeRows)
 	err := s.each(ctx, rows, func() {
 		for _, key := range keys[:min(len(keys), keysOfTopic-read[topic])] {
 			read[topic]++

@@ -22,6 +22,8 @@ import (
 type Memory struct {
 	Bytes int    // limits the rows; the oldest ones are dropped, and reported as a hole
 	Node  string // the node that this hole names
+	// RebuiltMicros is when the process started, if an earlier one has used its log. That one's reports are lost.
+	RebuiltMicros int64
 	// Flush returns nil when the shippers have written everything that was recorded before the call.
 	Flush func(context.Context) error
 }
@@ -122,10 +124,12 @@ const flushTimeout = 2 * time.Second
 
 // takeMemoryView is takeView for a store in memory. Writing to it is cheap, so the shippers always do that first.
 func (s *Store) takeMemoryView(ctx context.Context) *view {
-	flushing, cancel := context.WithTimeout(ctx, timelimit.Of(flushTimeout))
-	defer cancel()
-	_ = s.memory.Flush(flushing) // a failure shows in the progress
-	progress := s.Progress()     // before the snapshot, which then has everything up to that time
+	if !isForWriter(ctx) {
+		flushing, cancel := context.WithTimeout(ctx, timelimit.Of(flushTimeout))
+		defer cancel()
+		_ = s.memory.Flush(flushing) // a failure shows in the progress
+	}
+	progress := s.Progress() // before the snapshot, which then has everything up to that time
 	v := s.memory.view()
 	v.Status, v.Behind = progress, true // nextView clears it if the progress suffices
 	return v
@@ -137,4 +141,13 @@ func (m *memory) describe() string {
 	defer m.mu.Unlock()
 	used, limit := m.rows.Bytes()
 	return fmt.Sprintf("in memory, %d of %d MiB used", roundUp(int64(used), 1<<20)>>20, limit>>20)
+}
+
+// lostReports returns the gap for the reports that an earlier process has received, or nil if they were all before a time.
+func (s *Store) lostReports(since int64) *trail.Gap {
+	if s.memory == nil || s.memory.RebuiltMicros <= max(since, 0) {
+		return nil
+	}
+	return &trail.Gap{Code: trail.GapStart, ToMicros: s.memory.RebuiltMicros,
+		Reason: "the trail in memory has no reported errors from before the restart at " + timestamp(s.memory.RebuiltMicros)}
 }

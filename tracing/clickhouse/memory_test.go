@@ -320,6 +320,26 @@ func TestRowsBeyondTheLimitAreAGap(t *testing.T) {
 	if m, err := s.Search(early, first); err != nil || m.Answer != trail.Found {
 		t.Errorf("in the earlier request: %+v: %v", m, err)
 	}
+	stopped, err := visited(func(visit func(*trail.Message) error) error {
+		return s.Unfollowed(early, trail.UnfollowedQuery{Step: trail.FlowStep{Topic: testMessage(0).Topic}, FromMicros: at, ToMicros: mixedEnd,
+			FollowUp: trail.FollowUp{In: []trail.FlowStep{{Topic: "nowhere"}}}}, visit)
+	})
+	if err != nil || len(stopped) != 1 || stopped[0].ID != first.ID {
+		t.Errorf("the earlier request finds %d messages without a follow-up: %v", len(stopped), err)
+	}
+}
+
+func TestReportsFromBeforeARestartAreAGap(t *testing.T) {
+	s := openInMemory(t, 1<<20)
+	s.memory.RebuiltMicros = at + second
+	for from, want := range map[int64]trail.Answer{at: trail.NotRecorded, at + second: trail.Nothing} {
+		q := trail.Query{State: trail.StateSwallowed, FromMicros: from, ToMicros: mixedEnd}
+		m, _ := s.Search(t.Context(), q)
+		_, err := s.Select(t.Context(), &trail.Selection{Group: "billing", Topics: []string{"orders"}, Query: q}, nil)
+		if m.Answer != want || (err == nil) != (want == trail.Nothing) {
+			t.Errorf("from %d: a search finds %s and a selection fails with %v, want %s", from-at, m.Answer, err, want)
+		}
+	}
 }
 
 func TestUnwrittenRowsAreAGapInMemory(t *testing.T) {

@@ -29,17 +29,20 @@ func (s *Reader) unrestricted() *Reader {
 
 // ofReports returns a Reader for scans of attemptRows. It does not contact the shippers, which have none of those.
 func (s *Reader) ofReports() *Reader {
+	if s.memory != nil { // it drops reports along with the other rows, so they must come from the same view
+		return s
+	}
 	r := *s
 	r.fixed = &view{}
-	if s.memory != nil {
-		r.fixed = s.memory.view()
-	}
 	return &r
 }
 
 // onlyStored returns a Reader that ignores the rows in memory. Use it for queries that run entirely in ClickHouse, if
 // the caller reports their coverage itself or does not need it.
 func (s *Reader) onlyStored() *Reader {
+	if s.memory != nil { // a second view could lack rows that the first has reported as covered
+		return s
+	}
 	r := *s
 	r.storedOnly, r.fixed = true, nil
 	return &r

@@ -67,10 +67,10 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 	ctx, partial := withPartial(ctx)
 	m := trail.Matches{Messages: []trail.Message{}, Histogram: []trail.Bucket{}}
 	var matches scan
-	complete := true
+	var missing *trail.Gap
 	s, err := s.steady(ctx)
 	if err == nil {
-		matches, complete, err = s.scanOfQuery(ctx, &q)
+		matches, missing, err = s.scanOfQuery(ctx, &q)
 	}
 	if err == nil {
 		err = s.searchWindows(ctx, &q, matches.and(unseen), to, &m)
@@ -83,9 +83,9 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 		m.Histogram, err = s.histogram(ctx, &q, matches)
 	}
 	s.setAnswer(ctx, &q, &m, err)
-	if !complete && err == nil {
-		m.Reason = "only the messages with the newest errors were examined: add a topic, a group or an error"
-		m.Coverage.Add(trail.Gap{Code: trail.GapTruncated, Reason: m.Reason})
+	if missing != nil && err == nil {
+		m.Reason = missing.Reason
+		m.Coverage.Add(*missing)
 		if m.Answer == trail.Nothing {
 			m.Answer = trail.NotRecorded
 		}
@@ -95,23 +95,22 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 	return m, nil
 }
 
-// scanOfQuery returns the scan for the messages that a query selects, apart from its group. complete is false if a limit on the
-// search among the handlers' errors may have left some out.
-func (s *Reader) scanOfQuery(ctx context.Context, q *trail.Query) (matches scan, complete bool, err error) {
+// scanOfQuery returns the scan for the messages that a query selects, apart from its group. missing is as in byReports.
+func (s *Reader) scanOfQuery(ctx context.Context, q *trail.Query) (matches scan, missing *trail.Gap, err error) {
 	where, err := s.matchesQuery(ctx, q)
 	if err != nil {
-		return matches, true, err
+		return matches, nil, err
 	}
 	places, err := s.placesOfQuery(ctx, q)
 	if err != nil {
-		return matches, true, err
+		return matches, nil, err
 	}
 	var topics []string
 	if q.Topic != "" {
 		topics = []string{q.Topic}
 	}
-	reported, complete, err := s.byReports(ctx, q, q.Group, topics, q.FromMicros, time.Now().Add(time.Minute).UnixMicro(), errorSearchTime)
-	return messageRows.between(q.FromMicros, q.ToMicros, where, reported).narrowed(places), complete, err
+	reported, missing, err := s.byReports(ctx, q, q.Group, topics, q.FromMicros, time.Now().Add(time.Minute).UnixMicro(), errorSearchTime)
+	return messageRows.between(q.FromMicros, q.ToMicros, where, reported).narrowed(places), missing, err
 }
 
 // placesOfQuery uses the index in PlacesTable to narrow a search by key or ID.

@@ -84,11 +84,14 @@ func (s *Reader) withSelectedReports(ctx context.Context, sel *trail.Selection) 
 	if sel.Acknowledged { // a commit can follow long after the report
 		from, to = from-time.Hour.Microseconds(), sel.Query.ToMicros+reportDelay.Microseconds()
 	}
-	reported, complete, err := s.byReports(ctx, &sel.Query, sel.Group, sel.Topics, from, to, 0)
-	if err == nil && !complete {
-		err = fmt.Errorf("%w: too many messages have errors; select one error, or a shorter range of acknowledgments", trail.ErrTooLarge)
+	reported, missing, err := s.byReports(ctx, &sel.Query, sel.Group, sel.Topics, from, to, 0)
+	switch {
+	case err != nil || missing == nil:
+		return reported, err
+	case missing.Code == trail.GapTruncated:
+		return expr.False, fmt.Errorf("%w: too many messages have errors; select one error, or a shorter range of acknowledgments", trail.ErrTooLarge)
 	}
-	return reported, err
+	return expr.False, fmt.Errorf("%s; start the range after that", missing.Reason)
 }
 
 // acknowledgedRanges has the ranges that the group acknowledged in the time range.

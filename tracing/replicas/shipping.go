@@ -30,7 +30,7 @@ type BrokerGroup struct {
 	Restarted bool           // see ship.Options
 	IDs       derive.IDIndex // see ship.Options
 
-	// The other fields are used only in a cluster.
+	// The other fields are used only in a cluster, except for Leads.
 	Cluster   string                   // the cluster's name
 	Born      func() int64             // identifies the group's log; 0 until that has its first entry
 	Leads     func() bool              // reports whether this node leads the group
@@ -96,13 +96,13 @@ func (t *Set) Ship(g BrokerGroup) {
 	release := shareJournal(g.Journal, len(t.replicas))
 	for i, r := range t.replicas {
 		o := ship.Options{FS: vfs.OS{}, Release: release[i], Restarted: g.Restarted, BlockBytes: t.o.BlockBytes, Recent: t.recentLimits()}
-		if t.o.Memory != nil {
-			o = t.memoryShipping()
-		} else if t.ownsStore() {
-			o.Reload = r.store.Reload
-		}
 		if i == 0 { // spans are exported once
 			o.Tee, o.Shipped = t.tee, telemetry.Shipped
+		}
+		if t.o.Memory != nil {
+			o = t.memoryShipping(&g)
+		} else if t.ownsStore() {
+			o.Reload = r.store.Reload
 		}
 		if peer := t.peer(r); peer != nil {
 			o.Peer = &ship.Peer{Store: peer.store, Dir: t.shipDir(peer, g.Name)}

@@ -62,7 +62,8 @@ type node struct {
 	cancel    context.CancelCauseFunc // ends run
 	hangups   chan os.Signal          // receives SIGHUP
 	witness   Witness                 // nil unless contrail dev runs a command
-	hadLog    bool                    // whether any broker group already had a log when the node started
+	created   time.Time
+	hadLog    bool // whether any broker group already had a log when the node started
 
 	// Security.
 	keys  keyring.Ring
@@ -118,7 +119,7 @@ type node struct {
 
 // newNode builds the parts that need no I/O.
 func newNode(c config.Config, log *slog.Logger) *node {
-	n := &node{conf: c, log: log}
+	n := &node{created: time.Now(), conf: c, log: log}
 	set, objects := &n.groups, &n.objects
 	n.keys = keyring.Ring{Conf: &n.conf, Log: log}
 	n.certs = certs.Set{Log: log}

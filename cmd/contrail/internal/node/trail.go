@@ -30,7 +30,7 @@ func (n *node) startTrail(ctx context.Context) (err error) {
 		Linger: n.linger, FlushTimeout: n.flushTimeout, BlockBytes: n.budget.TrailBlockBytes(len(n.groups.All()) * len(c.TrailNodes()))}
 	if c.Trail.Engine == config.TrailMemory {
 		n.log.Warn("the trail is only in memory (trail.engine: memory)", "limit", n.budget.Rows)
-		o.Memory = &replicas.Memory{Bytes: int(n.budget.Rows)}
+		o.Memory = &replicas.Memory{Bytes: int(n.budget.Rows), Started: n.created}
 	}
 	if c.HasTrailServer() {
 		server, err := c.TrailServer()
