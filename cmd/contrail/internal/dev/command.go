@@ -37,8 +37,7 @@ func runCommand(ctx context.Context, command []string, variables []variable) err
 	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.Env = append(withVariables(os.Environ(), variables), cmd.Env...)
-	cmd.WaitDelay = stopTimeout
-	err = runTree(cmd)
+	err = runTree(ctx, cmd)
 	exit, failed := errors.AsType[*exec.ExitError](err)
 	if !failed {
 		return err

@@ -31,7 +31,7 @@ func newCommand(ctx context.Context, command []string) (*exec.Cmd, error) {
 }
 
 // runTree runs cmd, and then kills the processes that it has left.
-func runTree(cmd *exec.Cmd) error {
+func runTree(_ context.Context, cmd *exec.Cmd) error {
 	mark := fmt.Sprint(markVariable, "=", os.Getpid())
 	cmd.Env = append(cmd.Env, mark)
 	// In a separate process group, everything that the command has started can be stopped. But it could not read from a terminal,
@@ -47,7 +47,7 @@ func runTree(cmd *exec.Cmd) error {
 		}
 		return cmd.Process.Signal(s)
 	}
-	cmd.Cancel = func() error { return signal(syscall.SIGTERM) }
+	cmd.Cancel, cmd.WaitDelay = func() error { return signal(syscall.SIGTERM) }, stopTimeout
 	if err := cmd.Start(); err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ const lineVariable = "_CONTRAIL_DEV_COMMAND"
 func sameVariable(a, b string) bool { return strings.EqualFold(a, b) }
 
 // newCommand finds a program as cmd.exe does: it tries the extensions in PATHEXT, and the current directory before PATH.
-func newCommand(ctx context.Context, command []string) (*exec.Cmd, error) {
+func newCommand(_ context.Context, command []string) (*exec.Cmd, error) {
 	program, err := exec.LookPath(command[0])
 	if err == nil || errors.Is(err, exec.ErrDot) {
 		program, err = filepath.Abs(program)
@@ -37,7 +37,7 @@ func newCommand(ctx context.Context, command []string) (*exec.Cmd, error) {
 		return nil, err
 	}
 	if ext := strings.ToLower(filepath.Ext(program)); ext != ".cmd" && ext != ".bat" {
-		return exec.CommandContext(ctx, program, command[1:]...), nil
+		return exec.Command(program, command[1:]...), nil
 	}
 	line, err := batchLine(program, command[1:])
 	if err != nil {
@@ -47,7 +47,7 @@ func newCommand(ctx context.Context, command []string) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, filepath.Join(system, "cmd.exe"))
+	cmd := exec.Command(filepath.Join(system, "cmd.exe"))
 	cmd.Env = []string{lineVariable + "=" + line}
 	// Whatever the registry says, run no other commands first (/d), and leave exclamation marks alone (/v:off).
 	cmd.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd.exe /d /e:on /v:off /s /c "%` + lineVariable + `%"`}
@@ -55,7 +55,7 @@ func newCommand(ctx context.Context, command []string) (*exec.Cmd, error) {
 }
 
 // runTree runs cmd in a job, and then kills the processes that it has left. Windows does so too if this process is killed.
-func runTree(cmd *exec.Cmd) error {
+func runTree(ctx context.Context, cmd *exec.Cmd) error {
 	j, err := newJob()
 	if err != nil {
 		return fmt.Errorf("cannot create a job for the command: %w", err)
@@ -66,16 +66,6 @@ func runTree(cmd *exec.Cmd) error {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
 	cmd.SysProcAttr.CreationFlags = windows.CREATE_SUSPENDED // so that it starts nothing before it is in the job
-	// The console has sent Ctrl-C to all of its processes, so they only need time. But cmd.exe would never end: it asks
-	// "Terminate batch job (Y/N)?" once its program has.
-	cmd.Cancel = func() error {
-		stays := 0
-		if isBatch {
-			stays = 1
-		}
-		j.await(stays)
-		return j.kill()
-	}
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -84,7 +74,49 @@ func runTree(cmd *exec.Cmd) error {
 		_ = cmd.Wait()
 		return fmt.Errorf("cannot put the command into a job: %w", err)
 	}
-	return cmd.Wait()
+	ended := make(chan struct{})
+	var failure error
+	go func() {
+		defer close(ended)
+		failure = cmd.Wait()
+	}()
+	select {
+	case <-ctx.Done():
+	case <-ended:
+		if j.active() > 0 { // Ctrl-C can end a launcher before this process has noticed it
+			time.Sleep(signalDelay)
+		}
+		if ctx.Err() == nil {
+			return failure
+		}
+	}
+	// The console has sent Ctrl-C to all of its processes, so they only need time. But cmd.exe does not end with its program,
+	// because it asks "Terminate batch job (Y/N)?".
+	await(func() bool {
+		active := j.active()
+		onlyCmdIsLeft := isBatch && active == 1 && !isClosed(ended)
+		return active == 0 || onlyCmdIsLeft
+	})
+	return ExitStatus(interruptedStatus)
+}
+
+// signalDelay is how much later than its command this process may learn of Ctrl-C.
+const signalDelay = 100 * time.Millisecond
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// await waits for a condition, but no longer than stopTimeout.
+func await(done func() bool) {
+	for deadline := time.Now().Add(stopTimeout); !done() && time.Now().Before(deadline); {
+		time.Sleep(10 * time.Millisecond)
+	}
 }
 
 const interruptedStatus = signalled + int(syscall.SIGINT)
@@ -144,27 +176,21 @@ type accounting struct {
 	_      uint32
 }
 
-// await waits for up to stopTimeout until the job has at most n processes.
-func (j job) await(n int) {
+// active returns the number of the job's processes, or 0 if it is unknown.
+func (j job) active() int {
 	counts := new(accounting)
 	var pin runtime.Pinner // the call takes the address as a number
 	pin.Pin(counts)
 	defer pin.Unpin()
-	for deadline := time.Now().Add(stopTimeout); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		err := windows.QueryInformationJobObject(j.handle, windows.JobObjectBasicAccountingInformation,
-			uintptr(unsafe.Pointer(counts)), uint32(unsafe.Sizeof(*counts)), nil)
-		if err != nil || int(counts.active) <= n {
-			return
-		}
-	}
+	_ = windows.QueryInformationJobObject(j.handle, windows.JobObjectBasicAccountingInformation,
+		uintptr(unsafe.Pointer(counts)), uint32(unsafe.Sizeof(*counts)), nil)
+	return int(counts.active)
 }
-
-func (j job) kill() error { return windows.TerminateJobObject(j.handle, uint32(interruptedStatus)) }
 
 // close kills the processes, and waits until they have released their files and ports.
 func (j job) close() {
-	if j.kill() == nil { // otherwise closing the handle kills them
-		j.await(0)
+	if windows.TerminateJobObject(j.handle, 1) == nil { // otherwise closing the handle kills them
+		await(func() bool { return j.active() == 0 })
 	}
 	_ = windows.CloseHandle(j.handle)
 }
