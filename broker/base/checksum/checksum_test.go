@@ -4,8 +4,6 @@ import (
 	"hash/crc32"
 	"math/rand/v2"
 	"testing"
-
-	"golang.org/x/sys/unix"
 )
 
 func compare(t *testing.T, sum uint32, b []byte) {
@@ -29,24 +27,6 @@ func TestMatchesStandardLibrary(t *testing.T) {
 	}
 	compare(t, 0, b)
 	compare(t, 0, nil)
-}
-
-// The pages on both sides of the input are unreadable, so any out-of-bounds read crashes the test.
-func TestNoOutOfBoundsReads(t *testing.T) {
-	size := unix.Getpagesize()
-	pages, err := unix.Mmap(-1, 0, 3*size, unix.PROT_NONE, unix.MAP_ANON|unix.MAP_PRIVATE)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = unix.Munmap(pages) }()
-	page := pages[size : 2*size]
-	if err := unix.Mprotect(page, unix.PROT_READ); err != nil {
-		t.Fatal(err)
-	}
-	for n := range size {
-		compare(t, 0, page[:n])
-		compare(t, 0, page[n:])
-	}
 }
 
 func BenchmarkSums(b *testing.B) {

@@ -126,6 +126,9 @@ func TestErrorNumbers(t *testing.T) {
 	must(t, err)
 	must(t, errors.Join(server.(*net.TCPConn).SetLinger(0), server.Close(), l.Close()))
 	_, err = client.Read(make([]byte, 1))
+	for err == nil || err == io.EOF { // Wine closes in good order, so only a write provokes the reset
+		_, err = client.Write(make([]byte, 1))
+	}
 	want(err, syscall.ECONNRESET)
 
 	reader, writer, err := os.Pipe()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -26,6 +27,7 @@ const (
 // retainNow runs a retention pass of a single replica, without firing or reparking timers.
 func retainNow(t *testing.T, s Stepper) {
 	t.Helper()
+	testenv.Eventually(t, "a coarse clock moves on", func() bool { return !time.Now().Equal(s.reclaimer.lastRetain) })
 	s.reclaimer.lastRetain = time.Unix(1, 0)
 	s.clock.watch(time.Now())
 	s.scheduler.reparking.paused.Store(true)

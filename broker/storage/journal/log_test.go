@@ -8,8 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"pgregory.net/rapid"
+
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 func open(t testing.TB, fs vfs.FS, change func(*Options)) *Log {
@@ -333,7 +334,8 @@ func TestRealFileSystem(t *testing.T) {
 			}
 		}
 		if run%2 == 1 {
-			continue // simulate a kill by not closing the journal
+			t.Cleanup(func() { _ = l.Close() }) // Windows cannot delete a directory with open files
+			continue                            // simulate a kill by not closing the journal
 		}
 		if err := l.Close(); err != nil {
 			t.Fatal(err)

@@ -101,7 +101,7 @@ func TestInstallMarkerRemovalIsDurable(t *testing.T) {
 		if removed {
 			return errors.New("killed")
 		}
-		removed = op == vfs.OpRemove && name == "log/"+markerName
+		removed = op == vfs.OpRemove && name == filepath.Join("log", markerName)
 		return nil
 	}})
 	first, last := send(t, from, to)

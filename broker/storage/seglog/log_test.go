@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -419,6 +420,9 @@ func FuzzDecodeTable(f *testing.F) {
 }
 
 func TestAppendAllocatesNothing(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("package os allocates for each write at an offset")
+	}
 	l, err := Open(vfs.OS{}, t.TempDir(), Options{SegmentBytes: 64 << 20, Foreground: true})
 	if err != nil {
 		t.Fatal(err)

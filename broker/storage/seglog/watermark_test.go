@@ -3,6 +3,7 @@ package seglog
 import (
 	"errors"
 	"math/rand/v2"
+	"path/filepath"
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -128,7 +129,7 @@ func TestLossInASealedSegmentIsCorruption(t *testing.T) {
 func TestFailedWriteKeepsThePreviousWatermark(t *testing.T) {
 	disk, fails := vfs.NewMem(), false
 	l, err := Open(&vfs.Fault{FS: disk, Hook: func(op vfs.Op, name string) error {
-		if fails && op == vfs.OpWrite && name == "log/"+WatermarkFile {
+		if fails && op == vfs.OpWrite && name == filepath.Join("log", WatermarkFile) {
 			fails = false
 			return errors.New("input/output error")
 		}

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"path/filepath"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -352,7 +352,7 @@ func TestOffloadToS3(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.checkEntries(t, l)
-	if names := s.Names(); len(names) != n+1 /* the mark */ || filepath.Dir(names[0]) != "logs/c/broker-a/1" {
+	if names := s.Names(); len(names) != n+1 /* the mark */ || path.Dir(names[0]) != "logs/c/broker-a/1" {
 		t.Errorf("offloaded %d segments, but the store has objects %v", n, names)
 	}
 }

@@ -272,14 +272,14 @@ func (m *Mem) Used() int64 {
 	return m.usedLocked()
 }
 
-// Names lists all visible files below dir.
+// Names lists all visible files below dir, with forward slashes.
 func (m *Mem) Names(dir string) []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var names []string
 	for _, n := range sortedNames(m.mu.names) {
 		if strings.HasPrefix(n, filepath.Clean(dir)+string(filepath.Separator)) {
-			names = append(names, n)
+			names = append(names, filepath.ToSlash(n))
 		}
 	}
 	return names

@@ -177,7 +177,7 @@ func runServer() {
 		return
 	}
 	go func() { _, _ = io.Copy(io.Discard, os.Stdin); os.Exit(0) }()
-	handle, err := purego.Dlopen(os.Getenv(serverLibraryEnv), purego.RTLD_NOW|purego.RTLD_LOCAL)
+	handle, err := openLibrary(os.Getenv(serverLibraryEnv))
 	if err != nil {
 		panic(err)
 	}
