@@ -1,9 +1,9 @@
 .DEFAULT_GOAL := help
 .PHONY: help build console dist release run cluster cluster-stop bench compare clean
 .PHONY: test test-integration test-all test-deps prepare library
-.PHONY: lint lint-go lint-web lint-extra unit unit-go unit-web smoke demo
+.PHONY: lint platforms lint-go lint-web lint-extra unit unit-go unit-web smoke demo
 .PHONY: tools race no-race integration incidents migrate-short browser states e2e secured recordings
-.PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers flows backup migrate containers installed arm
+.PHONY: tools-all race-all exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers flows backup migrate containers installed arm wine
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
@@ -40,7 +40,7 @@ build: bin/contrail bin/contrail-demo bin/contrail-bench ## build the programs, 
 console: $(UI)/dist/index.html ## rebuild the embedded console after changing ui/web or the API; needs Node
 	cd $(UI) && $(GO) run ./pack
 
-dist: ## build the server packages for amd64 and arm64; ARCH=arm64 builds one
+dist: ## build the packages for Linux, macOS and Windows on amd64 and arm64; SYSTEMS=linux and ARCH=arm64 select
 	@deploy/dist.sh $(VERSION) $(ARCH)
 
 release: ## tag the current commit as VERSION=v1.2.3
@@ -72,8 +72,8 @@ clean: ## remove build output; data in run/ stays
 TEST        := unit-go 'smoke unit-web -j2'
 INTEGRATION := race no-race integration 'e2e secured incidents migrate-short -j3'
 # A stage with + runs in the background, at the lowest priority.
-ALL         := chaos-quick race-all exhaustive states '+simulation -j2' +lint-darwin live-incidents finding-codes more-clients standby backup upgrade \
-               features networks restarts handlers flows migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm
+ALL         := chaos-quick race-all exhaustive states '+simulation -j2' +platforms live-incidents finding-codes more-clients standby backup upgrade \
+               features networks restarts handlers flows migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm wine
 
 test: ## unit tests and one end-to-end pass; needs only Go and Node
 	@test/scripts/deps.sh check test
@@ -97,6 +97,9 @@ demo: bin/contrail-demo library ## start `make run`, explain one of its keys, an
 lint: ## gofmt, go vet, staticcheck, ShellCheck, tsc, eslint
 	@test/scripts/deps.sh check test
 	@$(MAKE) -j2 lint-web lint-go lint-extra
+
+platforms: ## compile and vet the program for Linux, macOS and Windows on amd64 and arm64; ONLY=windows/arm64 selects
+	@$(TOOLENV) GO=$(GO) test/scripts/platforms.sh $(ONLY)
 
 lint-go:
 	@files=$$(find *.go $(CODE) -name node_modules -prune -o -name '*.go' -print | xargs gofmt -l) && test -z "$$files" || { echo "run gofmt -w $$files"; exit 1; }
@@ -186,10 +189,6 @@ tools-all:
 race-all: library ## every package that has goroutines or locks, under the race detector
 	$(GOTEST) -count=1 -race -short -tags integration -p 3 -skip '^(TestMasking|TestTeamIsolation)$$' $(call packages,concurrent)
 
-lint-darwin: ## go vet for macOS
-	GOOS=darwin GOARCH=arm64 $(GOVET) ./...
-	cd cmd/contrail-bench && GOOS=darwin GOARCH=arm64 $(GOVET) .
-
 exhaustive: library ## Go tests at full size, and those that need root
 	$(GOTEST) -timeout 90m -count=1 -tags integration,exhaustive -p 3 $(filter-out ./test/%,$(call packages,all))
 
@@ -269,6 +268,10 @@ installed: $(NPM) bin/contrail ## go install of a release and the server package
 
 arm: ## the linux/arm64 build under emulation; needs root
 	@test/scripts/arm.sh
+
+wine: ## the windows/amd64 build under Wine, with the Spring Boot example
+	$(GOTEST) -count=1 -tags exhaustive ./test/wine -run TestDownloads
+	test/scripts/ownnet.sh $(GOTEST) -count=1 -v -tags exhaustive ./test/wine -run TestWindows $(FLAGS)
 
 $(NPM): $(UI)/package-lock.json
 	cd $(UI) && npm ci --no-audit --no-fund --silent && touch node_modules/.package-lock.json

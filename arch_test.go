@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -246,6 +247,31 @@ func TestErrorNumbersAreComparedPortably(t *testing.T) {
 		})
 		if err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+// A single name that Windows forbids would make `go install` fail there, and a symbolic link is left out of the module.
+func TestFileNamesWorkOnEveryPlatform(t *testing.T) {
+	listed, err := exec.Command("git", "ls-files", "-z").Output()
+	if err != nil {
+		t.Skip("this is not a checkout:", err)
+	}
+	plain := regexp.MustCompile(`^[\w./@+-]+$`)
+	reserved := regexp.MustCompile(`(?i)(^|/)(con|prn|aux|nul|com\d|lpt\d)([./]|$)|\.(/|$)`)
+	spellings := map[string]string{}
+	for name := range strings.SplitSeq(strings.TrimSuffix(string(listed), "\x00"), "\x00") {
+		if !plain.MatchString(name) || reserved.MatchString(name) {
+			t.Errorf("%q is not a portable name", name)
+		}
+		if info, err := os.Lstat(name); err == nil && !info.Mode().IsRegular() {
+			t.Errorf("%s is not a regular file", name)
+		}
+		for ; name != "."; name = path.Dir(name) {
+			if other, ok := spellings[strings.ToLower(name)]; ok && other != name {
+				t.Errorf("%s and %s differ only in case", name, other)
+			}
+			spellings[strings.ToLower(name)] = name
 		}
 	}
 }

@@ -10,12 +10,13 @@ test_tools=(go node npm)
 integration_tools=("${test_tools[@]}" gcc libc6-dev javac mvn python3-venv chromium cjk-fonts prometheus promtool
   prometheus-alertmanager amtool shellcheck curl pgrep)
 all_tools=("${integration_tools[@]}" root git ip nft mount mkfs.ext4 mkfs.btrfs mkfs.xfs openssl cargo helm kube-apiserver kubectl
-  kube-controller-manager kube-proxy coredns etcd docker-compose weed nginx haproxy qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc arm64-binfmt cgroup-v1)
+  kube-controller-manager kube-proxy coredns etcd docker-compose weed nginx haproxy qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc arm64-binfmt cgroup-v1
+  wine wine64 x86_64-w64-mingw32-ld windows-jdk)
 
 # package prints the Debian package that provides a tool, or nothing if Debian has no suitable one.
 package() {
   case $1 in
-    root | go | node | npm | cargo | helm | kube-* | coredns | kubectl | etcd | docker-compose | weed | arm64-binfmt | cgroup-v1) ;;
+    root | go | node | npm | cargo | helm | kube-* | coredns | kubectl | etcd | docker-compose | weed | arm64-binfmt | cgroup-v1 | windows-jdk) ;;
     javac) echo default-jdk-headless ;;
     mvn) echo maven ;;
     chromium) echo chromium-headless-shell ;;
@@ -30,6 +31,7 @@ package() {
     mkfs.xfs) echo xfsprogs ;;
     qemu-aarch64-static) echo qemu-user-static ;;
     aarch64-linux-gnu-gcc) echo gcc-aarch64-linux-gnu ;;
+    x86_64-w64-mingw32-ld) echo binutils-mingw-w64-x86-64 ;;
     arm64-libc) echo libc6-dev-arm64-cross ;;
     *) echo "$1" ;;
   esac
@@ -42,6 +44,7 @@ advice() {
     node | npm) echo "install Node.js 20.19 or later" ;;
     arm64-binfmt) echo "run \`make test-deps TIER=all\` as root to register QEMU for arm64 programs" ;;
     cgroup-v1) echo "boot with systemd.unified_cgroup_hierarchy=0; the chaos tests limit disk, memory and CPU with it" ;;
+    windows-jdk) echo "install micromamba, which downloads a JDK for Windows from conda-forge, or set WINDOWS_JDK to one" ;;
     cargo) echo "install Rust with rustup" ;;
     helm) echo "install Helm (conda-forge package kubernetes-helm), or set HELM" ;;
     kube-*) echo "install $1 (conda-forge package kubernetes-server)" ;;
@@ -62,6 +65,8 @@ present() {
     arm64-binfmt) [ -e /proc/sys/fs/binfmt_misc/qemu-aarch64 ] ;;
     cgroup-v1) [ -e /sys/fs/cgroup/memory/tasks ] ;;
     arm64-libc) [ -e /usr/aarch64-linux-gnu/include/stdio.h ] ;;
+    wine64) [ -e /usr/lib/wine/wine64 ] || command -v wine64 ;;
+    windows-jdk) [ -n "${WINDOWS_JDK:-}" ] || command -v micromamba ;;
     go) command -v "${GO:-go}" ;;
     chromium) command -v "${CHROMIUM:-chromium-headless-shell}" || command -v "${CHROMIUM:-chromium}" ;;
     helm) command -v "${HELM:-helm}" ;;

@@ -24,7 +24,7 @@ echo "go install github.com/contrailmq/contrail/cmd/contrail@$version"
 )
 [ "$("$work/bin/contrail" --version)" = "contrail version $version" ] || { "$work/bin/contrail" --version >&2; exit 1; }
 
-deploy/dist.sh $version "$($go env GOARCH)" > /dev/null
+SYSTEMS=linux deploy/dist.sh $version "$($go env GOARCH)" > /dev/null
 mkdir "$work/package" && tar xzf dist/contrail-$version-linux-*.tar.gz --strip-components 1 -C "$work/package" && rm dist/contrail-$version-linux-*.tar.gz
 
 for program in "$work/bin/contrail" "$work/package/contrail"; do
