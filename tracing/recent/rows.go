@@ -20,6 +20,8 @@ type Rows struct {
 	Segments  []*Segment
 	// NeedsWrite is set if a shipper has unwritten rows that a query can only read from the store.
 	NeedsWrite bool
+	// EndsEarly is set if Through precedes the request for the snapshot. Each node decides that by its own clock.
+	EndsEarly bool
 }
 
 // A Shipper is the source of a part of a snapshot.
@@ -84,7 +86,7 @@ func Merge(all ...*Rows) *Rows {
 	sum := &Rows{Through: Never, Later: map[string]int64{}, Unwritten: map[string]int64{}}
 	for _, r := range all {
 		sum.Through, sum.From = min(sum.Through, r.Through), max(sum.From, r.From)
-		sum.NeedsWrite = sum.NeedsWrite || r.NeedsWrite
+		sum.NeedsWrite, sum.EndsEarly = sum.NeedsWrite || r.NeedsWrite, sum.EndsEarly || r.EndsEarly
 		sum.Shippers, sum.Segments = append(sum.Shippers, r.Shippers...), append(sum.Segments, r.Segments...)
 		for table, from := range r.Later {
 			sum.Later[table] = max(sum.Later[table], from)

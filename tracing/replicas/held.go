@@ -118,7 +118,7 @@ func (h holders) Recent(ctx context.Context) (*recent.Rows, recent.Missing) {
 // recent is like Recent, but does not ask the given nodes.
 func (h holders) recent(ctx context.Context, without []uint64) (*recent.Rows, recent.Missing) {
 	// Without a snapshot, a query relies on the engine's flush. That does not wait for shippers that are busy or starting.
-	asked, behind := time.Now().UnixMicro(), recent.Missing{Behind: true}
+	behind := recent.Missing{Behind: true}
 	if st := h.t.status(h.r); st.Stopped != "" || st.LagMicros > lagCurrent.Microseconds() {
 		return nil, behind
 	}
@@ -160,8 +160,7 @@ func (h holders) recent(ctx context.Context, without []uint64) (*recent.Rows, re
 	if hasLog := slices.ContainsFunc(rows.Shippers, func(s recent.Shipper) bool { return s.Log != "" }); !hasLog {
 		return nil, behind
 	}
-	// A slow shipper responds before it has read everything. Only this node's times are comparable with asked.
-	missing := recent.Missing{Silent: unreachable, Behind: snapshots[len(others)].Through < asked}
+	missing := recent.Missing{Silent: unreachable, Behind: rows.EndsEarly}
 	if rows.Usable() {
 		return rows, missing
 	}
@@ -224,6 +223,7 @@ func (h holders) unsettledLeaders(rows *recent.Rows) (leaders []string) {
 func (h holders) own(ctx context.Context, withHistory bool) (*recent.Rows, error) {
 	ctx, cancel := context.WithTimeout(ctx, timelimit.Of(snapshotTimeout))
 	defer cancel()
+	asked := time.Now().UnixMicro()
 	var snapshots []*recent.Rows
 	var adding sync.Mutex
 	err := h.r.eachShipper(ctx, func(s *ship.Shipper, ctx context.Context) error {
@@ -238,6 +238,7 @@ func (h holders) own(ctx context.Context, withHistory bool) (*recent.Rows, error
 	}
 	rows := recent.Merge(snapshots...)
 	rows.From = max(rows.From, h.t.trustedFrom.Load())
+	rows.EndsEarly = rows.Through < asked // a slow shipper responds before it has read everything
 	worthSending := h.t.o.Server == nil && !rows.DroppedSince(time.Now().Add(-minHistory).UnixMicro()) && rows.Bytes() <= maxHeldResponse
 	if h.t.ownsStore() || withHistory && worthSending {
 		return rows, nil

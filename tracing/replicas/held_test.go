@@ -50,6 +50,7 @@ func TestSnapshotOfACluster(t *testing.T) {
 		behind     bool
 	}{
 		"all respond":          {ofThird: shipping(""), usable: true},
+		"a slow shipper":       {ofThird: &recent.Rows{Through: 90, EndsEarly: true}, usable: true, behind: true},
 		"two leaders":          {ofThird: shipping("broker-a"), silent: []string{"the leader of broker-a"}},
 		"a busy node":          {err: ErrDeclined, behind: true},
 		"a node that hangs":    {err: os.ErrDeadlineExceeded, silent: []string{"3"}},
