@@ -125,16 +125,18 @@ func begin(ctx context.Context, source trail.Ledger, q Query, step int64) (*Reco
 	}
 	r.setBasis(&basis)
 	r.setGroup()
-	if err := r.countNewer(); err != nil {
+	if err := r.countNewer(ctx); err != nil {
 		return nil, err
 	}
 	return r, r.findSpans(ctx)
 }
 
 // countNewer asks the log for the messages that setBasis has cut off the period. Without that, a trail that is a few seconds
-// behind would make a young topic look empty.
-func (r *Reconciliation) countNewer() error {
-	from, to := r.period.ToMicros/1000, min(r.query.ToMicros, r.coverage.ToMicros)/1000
+// behind would make a young topic look empty. Messages that were stored after the request began do not count, because a busy
+// topic always has some.
+func (r *Reconciliation) countNewer(ctx context.Context) error {
+	began, _ := trail.Began(ctx)
+	from, to := r.period.ToMicros/1000, min(r.query.ToMicros, r.coverage.ToMicros, began.UnixMicro())/1000
 	if from >= to {
 		return nil
 	}

@@ -158,6 +158,32 @@ func TestReconciliationNamesMessagesThatTheTrailHasNotReached(t *testing.T) {
 	}
 }
 
+// slowTrail has all rows from before the request, but takes five seconds to respond.
+type slowTrail struct{ startingTrail }
+
+func (l slowTrail) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, error) {
+	b, err := l.ledgerTrail.Basis(ctx, q)
+	b.Coverage.ToMicros += (5 * time.Second).Microseconds()
+	return b, err
+}
+
+func TestMessagesAfterTheRequestLeaveAReconciliationComplete(t *testing.T) {
+	c := newConsole(t, func(o *call.Options) {
+		o.ReadTrail = reading(slowTrail{startingTrail{&ledgerTrail{fakeTrail: &fakeTrail{}}}})
+		o.StoredBetween = func(_ string, _, to int64) ([]inspect.QueueSpan, error) {
+			span := inspect.QueueSpan{Broker: "broker-a", Max: 10}
+			if to > time.Now().UnixMilli() {
+				span.To = span.Max
+			}
+			return []inspect.QueueSpan{span}, nil
+		}
+	})
+	period := fmt.Sprintf("&from=1h&to=%d", time.Now().Add(time.Hour).UnixMicro())
+	if s := decode[api.Reconciliation](t, c.get(t, "/api/v1/reconciliation"+reconciled+period)); s.Newer != 0 || !s.Balanced {
+		t.Errorf("got %+v", s)
+	}
+}
+
 func TestReconciliationRejects(t *testing.T) {
 	c, _ := ledgerConsole(t, nil)
 	c.broker.topics["chats"] = inspect.Topic{Name: "chats", Attributes: map[string]string{"message.type": "LITE"}}
