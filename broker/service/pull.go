@@ -322,8 +322,19 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 		QueueID: p.req.QueueID, From: p.start, To: p.Next, Messages: r.Messages, Filtered: p.Filtered,
 		Skipped: p.Skipped, Bytes: len(r.Body), RequestedMicros: p.req.ReceivedMicros,
 		SentMicros:   time.Now().UnixMicro(),
-		WaitedMicros: r.WaitedMicros, Pulled: r.Body,
+		WaitedMicros: r.WaitedMicros, Pulled: r.Body, ClientTags: p.clientTags(),
 	})
+}
+
+// clientTags returns the value of Delivery.ClientTags. The broker compares only hashes, and may have used another consumer's tags.
+func (p *pull) clientTags() string {
+	switch {
+	case p.req.OwnTags != "":
+		return p.req.OwnTags
+	case p.req.ExpressionType == core.ExpressionSQL && !p.req.ByClient:
+		return ""
+	}
+	return p.req.Subscription
 }
 
 func (s *Service) pulled(p *pull) {

@@ -47,6 +47,16 @@ func TestPoppedMessagesAreReceived(t *testing.T) {
 	mustMatch(t, output, `no group received:\n +1 +a-lite .*\ncontrail: the run`)
 }
 
+// The two tags have the same hash, so the broker sends both messages, and the client drops one.
+func TestAMessageThatTheClientDropsIsNotReceived(t *testing.T) {
+	java := harness.Java(t, "java", "5.5.0").Command(t, "contrail.Stager")
+	t.Parallel()
+	output := newRun(t, `$contrail produce orders 1 --key dropped --tag '(BB)'; $contrail produce orders 2 --key kept --tag '(Aa)'
+		'`+strings.Join(java, "' '")+`' consume topic=orders group=billing 'tags=(Aa)' ns=$NAMESRV_ADDR &
+		$contrail wait kept --group billing`, "--strict").finish(t, 1)
+	mustMatch(t, output, `no group received:\n +1 +orders +dropped `)
+}
+
 func TestAReportLeavesOutEarlierRuns(t *testing.T) {
 	t.Parallel()
 	flags := []string{"--strict", "--set=dir=" + t.TempDir()}
@@ -63,6 +73,18 @@ func TestOnlyAnExpectedDeadLetterPasses(t *testing.T) {
 		$contrail wait bad-0 --group billing --for dead-letter --expected
 		$contrail wait bad-1 --group billing --for dead-letter`, "--fast", "--strict").finish(t, 1)
 	mustMatch(t, output, `: dead letters:\n +1 +orders in billing +bad-1 `, `expected dead letters:\n +1 +orders in billing +bad-0 `)
+}
+
+func TestAWaitExpectsTheDeadLettersThatItSelects(t *testing.T) {
+	t.Parallel()
+	output := newRun(t, `
+		$stager consume topic=orders group=billing retries=0 fail=bad ns=$NAMESRV_ADDR &
+		for tag in wanted other; do $contrail produce orders x --key bad-tagged --tag $tag; done
+		for key in bad-1 bad-2; do $contrail produce orders '{"orderId":"SN20270104001"}' --key $key; done
+		for key in bad-1 bad-2 'bad-tagged --tag other'; do $contrail wait $key --group billing --for dead-letter; done
+		$contrail wait bad-tagged --tag wanted --group billing --for dead-letter --expected
+		$contrail wait SN20270104001 --field orderId --group billing --for dead-letter --expected`, "--fast", "--strict").finish(t, 1)
+	mustMatch(t, output, `: dead letters:\n +1 +orders in billing +bad-tagged `, `expected dead letters:\n +3 +orders in billing `)
 }
 
 func TestTheUsersOwnSelfMetricsArePassedOn(t *testing.T) {
@@ -87,7 +109,10 @@ func TestAWaitForABroadcastingGroup(t *testing.T) {
 		timeout 0.7 sh -c 'until [ $(wc -l < got) = 5 ]; do sleep 0.01; done' # another thread prints what the handlers have finished
 		if $contrail wait rate-1 --group rates-readers --timeout 1s; then exit 9; fi
 		if $contrail wait price-1 --group prices-readers --for dead-letter --timeout 5m; then exit 9; fi
-		kill %1; wait
+		kill -STOP $!
+		if $contrail wait rate-1 --group rates-readers --timeout 0s; then kill -KILL $!; exit 9; fi
+		kill -CONT $!; kill %1; wait
 		$contrail wait price-1 --group prices-readers --timeout 5s`, "--strict").finish(t, 1)
-	mustMatch(t, output, `@slow reports that it has not finished`, `no group received:\n +1 +prices +price-2 +filtered out by prices-readers\ncontrail: the run`)
+	mustMatch(t, output, `@slow reports that it has not finished`, `has not reported its offsets`,
+		`no group received:\n +1 +prices +price-2 +filtered out by prices-readers\ncontrail: the run`)
 }

@@ -127,4 +127,6 @@ type Delivery struct {
 	// These name the delivered messages, and are valid only during the call of Options.Delivered.
 	Pulled []byte  // of a pull, in their stored encoding
 	Popped []int64 // of a pop, by their offsets
+	// ClientTags is the tag expression by which the client filters Pulled again. It is empty if the client keeps them all.
+	ClientTags string
 }

@@ -124,8 +124,9 @@ type Options struct {
 	// requested path.
 	Served func(began time.Time, method, route string, status int)
 
-	// ExpectDeadLetter, if set, learns that a test wants a group to dead-letter a topic's messages with a key, or the one with an ID.
-	ExpectDeadLetter func(group, topic, key, id string)
+	// ExpectDeadLetter, if set, learns that a test wants a group to dead-letter a topic's messages with a tag and a name,
+	// which is one of their keys or their ID.
+	ExpectDeadLetter func(group, topic, tag, name string)
 }
 
 // TracePlaceholder stands for the trace ID in Options.TraceURL.

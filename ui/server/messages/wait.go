@@ -87,7 +87,7 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 		return nil, err
 	}
 	began, broadcast := time.Now(), consumption.NewBroadcastProgress(c, in.Group)
-	expected.BroadcastFinished = func(at *verdict.Location) bool { return broadcast.Behind(at) == "" }
+	expected.BroadcastFinished = func(at *verdict.Location) bool { return broadcast.Obstacle(at) == "" }
 	for pause := minWaitPause; ; pause = min(max(minWaitPause, time.Since(began)/20), maxWaitPause) {
 		j, err := in.lookUp(c, &expected)
 		if err != nil {
@@ -105,7 +105,7 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 			}
 		case progress == journey.Met:
 			if bool(in.Expected) && c.ExpectDeadLetter != nil {
-				c.ExpectDeadLetter(in.Group, stop.Topic, in.Key, stop.ID)
+				in.markExpected(c, &expected, j.Stops)
 			}
 			return &api.KeyOutcome{Key: in.Key, ID: stop.ID, Topic: stop.Topic, Field: stop.Field, Verdict: *v,
 				WaitedMicros: time.Since(began).Microseconds()}, nil
@@ -114,7 +114,7 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 		case left <= 0:
 			p := unmet(fmt.Sprintf("the key had no outcome within %v", timeout), &expected, &j, stop, v)
 			if v != nil && v.WasBroadcast() {
-				p.Detail += fmt.Sprintf("; the consumer %s reports that it has not finished it", call.Clip(broadcast.Behind(&v.Where)))
+				p.Detail += "; " + broadcast.Obstacle(&v.Where)
 			}
 			if withIDs && !slices.ContainsFunc(j.Stops, expected.Concerns) && (stop == nil || stop.Kind != journey.Refused) {
 				explainUnseen(c, p, &expected, &j)
@@ -124,6 +124,20 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 		if err := c.Pause(min(pause, left)); err != nil {
 			return nil, err
 		}
+	}
+}
+
+// markExpected announces a dead letter for each message that the wait has selected. One has ended the wait, but the others may follow.
+func (in *waitQuery) markExpected(c *call.Call, x *journey.Expectation, stops []journey.Stop) {
+	for _, s := range stops {
+		if !x.Concerns(s) {
+			continue
+		}
+		name := in.Key
+		if s.Field != "" { // a business ID is not among the keys of a dead letter
+			name = s.ID
+		}
+		c.ExpectDeadLetter(in.Group, s.Topic, s.Tag, name)
 	}
 }
 

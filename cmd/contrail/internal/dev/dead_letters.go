@@ -18,21 +18,21 @@ import (
 
 // A letter is a dead letter of this run.
 type letter struct {
-	group, topic, keys, id string
-	position               int64
-	attempts               int32
+	group, topic, tag, keys, id string
+	position                    int64
+	attempts                    int32
 }
 
 func letterOf(group string, v message.View) letter {
-	return letter{group: group, topic: property(v, message.PropRetryTopic), keys: property(v, message.PropKeys),
-		id: property(v, message.PropUniqKey), position: v.Position(), attempts: v.ReconsumeTimes()}
+	return letter{group: group, topic: property(v, message.PropRetryTopic), tag: property(v, message.PropTags),
+		keys: property(v, message.PropKeys), id: property(v, message.PropUniqKey), position: v.Position(), attempts: v.ReconsumeTimes()}
 }
 
 // An expectation names the dead letters that a test wants, by their key or their ID.
-type expectation struct{ group, topic, name string }
+type expectation struct{ group, topic, tag, name string }
 
 func (w *witness) expects(l *letter) bool {
-	isExpected := func(name string) bool { return name != "" && w.expected[expectation{l.group, l.topic, name}] }
+	isExpected := func(name string) bool { return name != "" && w.expected[expectation{l.group, l.topic, l.tag, name}] }
 	return isExpected(l.id) || slices.ContainsFunc(strings.Fields(l.keys), isExpected)
 }
 

@@ -28,9 +28,13 @@ const maxNamedGroups = 4
 func (w *witness) unreceived(b brokerState) *section {
 	l := &unreceivedList{section: section{title: "messages that no group received"}, broker: b, brokerGroup: b.InspectNode().Broker,
 		topics: b.InspectTopics(), committed: map[string]map[queueName]int64{}}
-	for i := range l.topics {
-		if t := &l.topics[i]; !t.System && w.topics[t.Name] != nil {
-			l.addTopic(w.topics[t.Name], t.Groups)
+	described := map[string]inspect.Topic{}
+	for _, t := range l.topics {
+		described[t.Name] = t
+	}
+	for _, name := range slices.Sorted(maps.Keys(w.topics)) { // the broker does not list a topic that is being deleted
+		if t := described[name]; !t.System {
+			l.addTopic(w.topics[name], t.Groups)
 		}
 	}
 	for _, t := range w.deleted {

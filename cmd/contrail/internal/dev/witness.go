@@ -112,12 +112,9 @@ func (q *queueRecord) delivered(d *service.Delivery) {
 	for _, offset := range d.Popped {
 		receive(offset)
 	}
-	// A client that pulls drops the messages without its own tags, which may differ from those by which the broker has filtered.
-	_, ownFilter := message.SplitFilters(d.Subscription)
-	filtersByTag := fate.IsTags(ownFilter)
 	for v, rest := message.View(nil), d.Pulled; len(rest) > 0; {
 		v, rest = message.First(rest)
-		if !filtersByTag || fate.Matches(ownFilter, property(v, message.PropTags)) {
+		if fate.Matches(d.ClientTags, property(v, message.PropTags)) {
 			receive(v.QueueOffset())
 		}
 	}
@@ -168,11 +165,8 @@ func (w *witness) TopicDeleted(topic string) {
 	})
 }
 
-func (w *witness) ExpectDeadLetter(group, topic, key, id string) {
-	w.note(func() {
-		w.expected[expectation{group, topic, key}] = true
-		w.expected[expectation{group, topic, id}] = true
-	})
+func (w *witness) ExpectDeadLetter(group, topic, tag, name string) {
+	w.note(func() { w.expected[expectation{group, topic, tag, name}] = true })
 }
 
 func property(v message.View, name string) string {

@@ -94,11 +94,11 @@ func TestUnreceivedMessagesMatchAModel(t *testing.T) {
 }
 
 func TestAClientsOwnTagsCount(t *testing.T) {
-	for _, subscription := range []string{"paid", message.JoinFilters("*", "paid"), message.ByClient + "paid || sent"} {
-		w, paid, other := newWitness(), stored("orders", 0, "paid"), stored("orders", 1, "new")
+	for subscription, tag := range map[string]string{"paid": "paid", "paid || sent": "paid", "paid (card)": "paid (card)"} {
+		w, paid, other := newWitness(), stored("orders", 0, tag), stored("orders", 1, "new")
 		w.Stored(paid)
 		w.Stored(other)
-		w.Delivered(&service.Delivery{Topic: "orders", Group: "a", Subscription: subscription, To: 2, Pulled: slices.Concat(paid, other)})
+		w.Delivered(&service.Delivery{Topic: "orders", Group: "a", ClientTags: subscription, To: 2, Pulled: slices.Concat(paid, other)})
 		s := w.unreceived(forgetfulBroker{{Name: "orders"}})
 		if len(s.rows) != 1 || s.rows[0].count != 1 || !slices.Equal(s.rows[0].keys, []string{"key-1"}) {
 			t.Errorf("%q: got %v", subscription, countsOf(s))
@@ -114,5 +114,15 @@ func TestAFullSectionCountsTheRest(t *testing.T) {
 	}
 	if s := w.unreceived(b); len(s.rows) != maxRows || s.rest.count != 5 {
 		t.Errorf("got %d rows and %d further messages", len(s.rows), s.rest.count)
+	}
+}
+
+func TestATopicThatTheBrokerDoesNotListIsChecked(t *testing.T) {
+	w := newWitness()
+	w.Stored(stored("orders", 0, ""))
+	w.Stored(stored("timers", 0, ""))
+	s := w.unreceived(forgetfulBroker{{Name: "timers", System: true}})
+	if len(s.rows) != 1 || s.rows[0].subject != "orders" || s.rows[0].count != 1 {
+		t.Errorf("got %v", countsOf(s))
 	}
 }

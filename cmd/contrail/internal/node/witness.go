@@ -20,7 +20,7 @@ type Witness interface {
 	SendRejected(topic, keys, reason string)
 	TopicDeleted(topic string)
 	// ExpectDeadLetter is as in server.Options.
-	ExpectDeadLetter(group, topic, key, id string)
+	ExpectDeadLetter(group, topic, tag, name string)
 }
 
 // witnessed adds the node's witness, if it has one, to the callbacks of a broker group.
