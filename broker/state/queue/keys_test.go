@@ -101,3 +101,25 @@ func TestRowBufferSizing(t *testing.T) {
 		t.Errorf("buffers hold %d rows three segments after a burst, want at most 4", kept)
 	}
 }
+
+// The removal of a broker group waits for the deduplication window of the last identity.
+func TestIdentitiesAreLoadedInTheOrderOfTheLog(t *testing.T) {
+	fs := vfs.NewMem()
+	if err := fs.MkdirAll("log"); err != nil {
+		t.Fatal(err)
+	}
+	x := New(fs, "log", slog.New(slog.DiscardHandler))
+	w := x.Writer(1)
+	for i, hash := range []uint64{5, 9, 1} {
+		w.AddIdentity(hash, int64(i+1))
+	}
+	x.Writer(2)
+	var hashes []uint64
+	err := x.Seal(1)
+	if err == nil {
+		err = x.Identities(1, func(hash uint64, _ int64) { hashes = append(hashes, hash) })
+	}
+	if err != nil || !slices.Equal(hashes, []uint64{5, 9, 1}) {
+		t.Errorf("got the hashes %v: %v", hashes, err)
+	}
+}
