@@ -18,7 +18,10 @@ done
 package() {
   local os=$1 arch=$2 name=contrail-$version-$1-$2
   rm -rf "dist/$name" "dist/$name.zip" && mkdir -p "dist/$name"
-  CGO_ENABLED=0 GOOS=$os GOARCH=$arch ${GO:-go} build -ldflags "-X main.version=$version" -o "dist/$name/" ./cmd/contrail
+  # Linux keeps Go's default. With cgo, host names and users are looked up through the C library, as nsswitch.conf asks.
+  local settings=("GOOS=$os" "GOARCH=$arch")
+  if [ "$os" != linux ]; then settings+=(CGO_ENABLED=0); fi
+  env "${settings[@]}" "${GO:-go}" build -ldflags "-X main.version=$version" -o "dist/$name/" ./cmd/contrail
   # Include the files that the manual links to, at the same paths as in the repository.
   mkdir -p "dist/$name"/{deploy,ui/api,alerts/prometheus,dashboards}
   cp -r deploy/{compose,helm,prometheus,grafana} "dist/$name/deploy/"
@@ -36,10 +39,11 @@ package() {
   rm -r "dist/$name"
 }
 
-if [[ " ${systems[*]} " == *" windows "* ]] && ! command -v zip > /dev/null; then
-  echo "make dist: the packages for Windows need zip; install it, or pass SYSTEMS=linux" >&2
-  exit 1
-fi
 for os in "${systems[@]}"; do
+  if [ "$os" = windows ] && ! command -v zip > /dev/null; then
+    echo "make dist: the packages for Windows need zip, which is not installed" >&2
+    if [ -n "${SYSTEMS:-}" ]; then exit 1; fi # otherwise the caller may need only those for servers
+    continue
+  fi
   for arch in "$@"; do package "$os" "$arch"; done
 done
