@@ -3,7 +3,7 @@
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint platforms lint-go lint-web lint-extra unit unit-go unit-web smoke demo
 .PHONY: tools race no-race integration incidents migrate-short browser states e2e secured recordings
-.PHONY: tools-all race-all exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers flows backup migrate containers installed arm wine
+.PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers flows backup migrate containers installed arm wine
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
@@ -72,7 +72,7 @@ clean: ## remove build output; data in run/ stays
 TEST        := unit-go 'smoke unit-web -j2'
 INTEGRATION := race no-race integration 'e2e secured incidents migrate-short -j3'
 # A stage with + runs in the background, at the lowest priority.
-ALL         := chaos-quick race-all exhaustive states '+simulation -j2' +platforms live-incidents finding-codes more-clients standby backup upgrade \
+ALL         := chaos-quick race-all exhaustive states '+simulation -j2' '+platforms lint-darwin' live-incidents finding-codes more-clients standby backup upgrade \
                features networks restarts handlers flows migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm wine
 
 test: ## unit tests and one end-to-end pass; needs only Go and Node
@@ -98,7 +98,7 @@ lint: ## gofmt, go vet, staticcheck, ShellCheck, tsc, eslint
 	@test/scripts/deps.sh check test
 	@$(MAKE) -j2 lint-web lint-go lint-extra
 
-platforms: ## compile and vet the program for Linux, macOS and Windows on amd64 and arm64; ONLY=windows/arm64 selects
+platforms: ## compile the program for the other five platforms, and vet the packages that differ there; ONLY=windows/arm64 selects
 	@$(TOOLENV) GO=$(GO) test/scripts/platforms.sh $(ONLY)
 
 lint-go:
@@ -188,6 +188,10 @@ tools-all:
 # The tests that call every API operation take too long under the race detector.
 race-all: library ## every package that has goroutines or locks, under the race detector
 	$(GOTEST) -count=1 -race -short -tags integration -p 3 -skip '^(TestMasking|TestTeamIsolation)$$' $(call packages,concurrent)
+
+lint-darwin: ## go vet for macOS, of every package and its tests
+	GOOS=darwin GOARCH=arm64 $(GOVET) ./...
+	cd cmd/contrail-bench && GOOS=darwin GOARCH=arm64 $(GOVET) .
 
 exhaustive: library ## Go tests at full size, and those that need root
 	$(GOTEST) -timeout 90m -count=1 -tags integration,exhaustive -p 3 $(filter-out ./test/%,$(call packages,all))

@@ -17,7 +17,10 @@ files() {
 
 here=$(files)
 for target in "$@"; do
-  [ "$target" != "$("$go" env GOHOSTOS)/$("$go" env GOHOSTARCH)" ] || continue
+  if [ "$target" = "$("$go" env GOHOSTOS)/$("$go" env GOHOSTARCH)" ]; then
+    echo "$target is this machine's platform, which make lint checks"
+    continue
+  fi
   (
     export GOOS=${target%/*} GOARCH=${target#*/}
     started=$SECONDS
