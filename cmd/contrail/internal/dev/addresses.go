@@ -20,25 +20,61 @@ func addressesOf(c *config.Config) addresses {
 
 func (a addresses) consoleURL() string { return "http://" + a.console }
 
+// A listenFunc opens a port of loopback, or any free one for 0.
+type listenFunc func(port int) (net.Listener, error)
+
+func listenOnLoopback(port int) (net.Listener, error) {
+	return net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
+}
+
 // freeAddresses returns loopback addresses on which nothing listens at present. With usual, they have the usual ports where possible.
-func freeAddresses(usual bool) (a addresses, err error) {
+func freeAddresses(listen listenFunc, usual bool) (a addresses, err error) {
+	// The broker is first, so that the ports that are handed out next lie above its VIP port.
 	// The console avoids its usual port, 8080, which the developer's own application most likely needs.
-	ports := map[*string]int{&a.nameServer: 9876, &a.broker: 10911, &a.grpc: 8081, &a.console: 18080, &a.otlp: 4318}
-	for addr, port := range ports {
-		if !usual || wouldShadow(port) {
-			port = 0
+	for _, want := range []struct {
+		addr *string
+		port int
+	}{{&a.broker, 10911}, {&a.nameServer, 9876}, {&a.grpc, 8081}, {&a.console, 18080}, {&a.otlp, 4318}} {
+		var l net.Listener
+		if usual && !wouldShadow(want.port) {
+			l, _ = listen(want.port) // any other port will do
 		}
-		l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
-		if err != nil {
-			l, err = net.Listen("tcp", "127.0.0.1:0")
+		switch {
+		case l != nil:
+		case want.addr == &a.broker:
+			l, err = listenAboveFreePort(listen)
+		default:
+			l, err = listen(0)
 		}
 		if err != nil {
 			return a, fmt.Errorf("cannot find a free port: %w", err)
 		}
 		defer l.Close() // only at the end, so that the ports differ
-		*addr = l.Addr().String()
+		*want.addr = l.Addr().String()
 	}
 	return a, nil
+}
+
+const (
+	vipOffset      = 2 // clients up to 4.5 connect this far below the broker's port
+	maxVIPAttempts = 10
+)
+
+// listenAboveFreePort opens a port for a broker, if possible one whose VIP port is free. Windows and macOS hand out ports in
+// sequence, so the VIP port of the next one often belongs to a listener that has just been opened, such as another node's.
+func listenAboveFreePort(listen listenFunc) (net.Listener, error) {
+	for range maxVIPAttempts {
+		l, err := listen(0)
+		if err != nil {
+			return nil, err
+		}
+		if vip, err := listen(l.Addr().(*net.TCPAddr).Port - vipOffset); err == nil {
+			vip.Close()
+			return l, nil
+		}
+		l.Close()
+	}
+	return listen(0)
 }
 
 // wouldShadow reports whether another program accepts connections on a port of loopback. Unlike Linux, macOS and Windows let a

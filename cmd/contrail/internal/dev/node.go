@@ -30,7 +30,7 @@ const maxStarts = 5
 // startNode returns once a node is ready. The node outlives ctx, so that an interrupted command can still shut its clients down.
 func startNode(ctx context.Context, o *Options, dir string) (*running, error) {
 	for attempt := 1; ; attempt++ {
-		at, err := freeAddresses(len(o.Command) == 0)
+		at, err := freeAddresses(listenOnLoopback, len(o.Command) == 0)
 		if err != nil {
 			return nil, err
 		}
