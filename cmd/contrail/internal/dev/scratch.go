@@ -40,8 +40,20 @@ func newScratch() (*scratch, error) {
 	return &scratch{path, lock}, nil
 }
 
-// remove unlocks the directory first, because Windows may not delete a directory with an open file.
-func (s *scratch) remove() error { return errors.Join(s.lock.Close(), platform.RemoveAll(s.path)) }
+// remove deletes the owner file last, so that a later run still finds whatever cannot be deleted now. It unlocks that file before,
+// because Windows may not delete a directory with an open file.
+func (s *scratch) remove() (err error) {
+	entries, _ := os.ReadDir(s.path) // the last step reports a problem with the directory
+	for _, e := range entries {
+		if e.Name() != ownerFile {
+			err = errors.Join(err, platform.RemoveAll(filepath.Join(s.path, e.Name())))
+		}
+	}
+	if err := errors.Join(err, s.lock.Close()); err != nil {
+		return err
+	}
+	return platform.RemoveAll(s.path)
+}
 
 func removeAbandoned() {
 	owners, _ := fs.Glob(os.DirFS(os.TempDir()), scratchPrefix+"[0-9]*/"+ownerFile) // the pattern is valid
