@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/contrailmq/contrail/broker/base/format"
+	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -60,7 +61,7 @@ func (r *restorer) restoreTrail(ctx context.Context) error {
 }
 
 func downloadTrail(ctx context.Context, copier *backup.TrailCopier, t *backup.Trail, name string) error {
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o640)
+	f, err := platform.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o640)
 	if err != nil {
 		return err
 	}

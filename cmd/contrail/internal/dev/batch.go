@@ -4,11 +4,15 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+	"unicode/utf16"
 )
 
 // Windows runs a batch file, such as mvn.cmd or gradlew.bat, with cmd.exe. That reads the command line by its own rules, and the
 // file then passes it on to a program that reads it by those of the C library. This file has no build constraint, so that its
 // tests run everywhere.
+
+// maxBatchLine leaves room for the variable's name within the 8,191 characters beyond which cmd.exe ignores a variable.
+const maxBatchLine = 8100
 
 // batchLine returns the line with which cmd.exe runs a batch file, and from which its program gets exactly these arguments.
 // The line must reach cmd.exe as the value of a variable, because only then are its percent signs not expanded.
@@ -19,6 +23,9 @@ func batchLine(file string, args []string) (string, error) {
 			return "", fmt.Errorf("%s is a batch file, which cannot get an argument with a line break: %q", file, arg)
 		}
 		line += " " + quoteForBatch(arg)
+	}
+	if length := len(utf16.Encode([]rune(line))); length > maxBatchLine {
+		return "", fmt.Errorf("%s is a batch file, whose command line can have %d characters, not %d; pass fewer arguments", file, maxBatchLine, length)
 	}
 	return line, nil
 }

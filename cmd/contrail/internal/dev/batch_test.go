@@ -1,6 +1,9 @@
 package dev
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestBatchLine(t *testing.T) {
 	for arg, want := range map[string]string{
@@ -21,5 +24,14 @@ func TestBatchLine(t *testing.T) {
 	}
 	if line, err := batchLine("mvn.cmd", []string{"a\nb"}); err == nil {
 		t.Errorf("cmd.exe would cut off %q", line)
+	}
+}
+
+func TestBatchLineCountsCharacters(t *testing.T) {
+	if _, err := batchLine("mvn.cmd", []string{strings.Repeat("订", 8000)}); err != nil {
+		t.Error(err)
+	}
+	if _, err := batchLine("mvn.cmd", []string{strings.Repeat("a", 8191)}); err == nil {
+		t.Error("cmd.exe would ignore the line")
 	}
 }

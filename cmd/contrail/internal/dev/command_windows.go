@@ -25,6 +25,10 @@ const (
 // lineVariable holds the command line of a batch file.
 const lineVariable = "_CONTRAIL_DEV_COMMAND"
 
+// batchLauncher runs that line. Whatever the registry says, it runs no other commands first (/d), and leaves exclamation marks
+// alone (/v:off).
+const batchLauncher = `cmd.exe /d /e:on /v:off /s /c "%` + lineVariable + `%"`
+
 func sameVariable(a, b string) bool { return strings.EqualFold(a, b) }
 
 // newCommand finds a program as cmd.exe does: it tries the extensions in PATHEXT, and the current directory before PATH.
@@ -36,8 +40,11 @@ func newCommand(_ context.Context, command []string) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
+	attributes := &syscall.SysProcAttr{CreationFlags: windows.CREATE_SUSPENDED} // so that it starts nothing before it is in the job
 	if ext := strings.ToLower(filepath.Ext(program)); ext != ".cmd" && ext != ".bat" {
-		return exec.Command(program, command[1:]...), nil
+		cmd := exec.Command(program, command[1:]...)
+		cmd.SysProcAttr = attributes
+		return cmd, nil
 	}
 	line, err := batchLine(program, command[1:])
 	if err != nil {
@@ -49,8 +56,8 @@ func newCommand(_ context.Context, command []string) (*exec.Cmd, error) {
 	}
 	cmd := exec.Command(filepath.Join(system, "cmd.exe"))
 	cmd.Env = []string{lineVariable + "=" + line}
-	// Whatever the registry says, run no other commands first (/d), and leave exclamation marks alone (/v:off).
-	cmd.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd.exe /d /e:on /v:off /s /c "%` + lineVariable + `%"`}
+	attributes.CmdLine = batchLauncher
+	cmd.SysProcAttr = attributes
 	return cmd, nil
 }
 
@@ -61,11 +68,9 @@ func runTree(ctx context.Context, cmd *exec.Cmd) error {
 		return fmt.Errorf("cannot create a job for the command: %w", err)
 	}
 	defer j.close()
-	isBatch := cmd.SysProcAttr != nil
-	if !isBatch {
-		cmd.SysProcAttr = &syscall.SysProcAttr{}
+	if ctx.Err() != nil { // a command that starts now would never get that Ctrl-C
+		return ExitStatus(interruptedStatus)
 	}
-	cmd.SysProcAttr.CreationFlags = windows.CREATE_SUSPENDED // so that it starts nothing before it is in the job
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -92,6 +97,7 @@ func runTree(ctx context.Context, cmd *exec.Cmd) error {
 	}
 	// The console has sent Ctrl-C to all of its processes, so they only need time. But cmd.exe does not end with its program,
 	// because it asks "Terminate batch job (Y/N)?".
+	isBatch := cmd.SysProcAttr.CmdLine == batchLauncher
 	await(func() bool {
 		active := j.active()
 		onlyCmdIsLeft := isBatch && active == 1 && !isClosed(ended)
