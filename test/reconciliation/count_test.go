@@ -198,3 +198,12 @@ func TestIrregularSliceIsSubdivided(t *testing.T) {
 		t.Errorf("got %+v", s.Rows)
 	}
 }
+
+// TestInMemoryCounts is TestInMemory for the tests with the tag integration.
+func TestInMemoryCounts(t *testing.T) {
+	t.Run("regular slices", TestStoreCountsOnlyRegularSlices)
+	t.Run("invalid origin", TestCopyWithAnInvalidOriginPosition)
+	t.Run("outline", TestOutline)
+	t.Run("slices and chunks", TestSeveralSlicesAndChunks)
+	t.Run("irregular slice", TestIrregularSliceIsSubdivided)
+}

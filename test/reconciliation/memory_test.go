@@ -14,17 +14,16 @@ import (
 func TestInMemory(t *testing.T) {
 	for name, test := range map[string]func(*testing.T){
 		"outcomes": TestOutcomes, "fates of keys": TestFatesOfKeys, "only in the log": TestMessageThatOnlyTheLogHas,
-		"failed leader": TestFailedLeader, "recreated topic": TestRecreatedTopic, "regular slices": TestStoreCountsOnlyRegularSlices,
-		"invalid origin": TestCopyWithAnInvalidOriginPosition, "outline": TestOutline, "irregular slice": TestIrregularSliceIsSubdivided,
-		"slices and chunks": TestSeveralSlicesAndChunks, "removed group": TestRemovedBrokerGroup, "simulator": TestMatchesSimulator,
+		"failed leader": TestFailedLeader, "recreated topic": TestRecreatedTopic,
+		"removed group": TestRemovedBrokerGroup, "simulator": TestMatchesSimulator,
 	} {
 		t.Run(name, test)
 	}
 }
 
-func isInMemory(t testing.TB) bool { return strings.HasPrefix(t.Name(), "TestInMemory/") }
+func isInMemory(t testing.TB) bool { return strings.HasPrefix(t.Name(), "TestInMemory") }
 
-// openInMemory is openStore for TestInMemory.
+// openInMemory is openStore for the tests whose names start with TestInMemory.
 func openInMemory(t testing.TB, removals trail.Removals) *clickhouse.Reader {
 	s, err := clickhouse.OpenInMemory(clickhouse.Options{KeepFor: keepFor, Removals: func() trail.Removals { return removals }},
 		clickhouse.Memory{Bytes: 1 << 30, Flush: func(context.Context) error { return nil }})
