@@ -345,6 +345,9 @@ func (s *Service) pulled(p *pull) {
 		}
 		s.store.RecordPull(p.key(), last)
 		s.noteBroadcast(p, p.req.Offset)
+		if pulling := s.store.Opts.Pulling; pulling != nil {
+			pulling(p.req.Group, p.req.Topic, p.req.QueueID, p.req.Offset)
+		}
 	}
 }
 

@@ -95,6 +95,7 @@ func (s *Service) prepareSendBack(b *SendBackRequest) (*sentBack, *core.Error) {
 		return nil, groupMissing(b.Group)
 	}
 	if g.RetryQueues <= 0 {
+		s.reportDropped(b)
 		return nil, nil
 	}
 	v, err := s.store.MessageAt(b.Position)
@@ -132,6 +133,16 @@ func (s *Service) prepareSendBack(b *SendBackRequest) (*sentBack, *core.Error) {
 	}
 	origin := message.Property(h.Properties, message.PropRetryTopic)
 	return &sentBack{h, v.Body(), record, string(origin)}, nil
+}
+
+// reportDropped passes a message that gets neither a retry nor a dead letter to Options.RetryDropped.
+func (s *Service) reportDropped(b *SendBackRequest) {
+	if s.store.Opts.RetryDropped == nil {
+		return
+	}
+	if v, err := s.store.MessageAt(b.Position); err == nil {
+		s.store.Opts.RetryDropped(b.Group, v)
+	}
 }
 
 // reason returns the dead-letter reason to store.

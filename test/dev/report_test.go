@@ -25,6 +25,8 @@ func TestStrictJudgesWhatClientsReceived(t *testing.T) {
 		"from the last offset":  {script: send + read + " --from end", failed: ` 10 +orders .* skipped by billing\n`},
 		"a topic made again":    {script: send + "$contrail topic delete orders --yes;" + send + read + " --count 10", failed: ` 10 +orders .* deleted\n`},
 		"a rejection each time": {script: "for i in 1 2 3; do $contrail produce orders x --delay 400d || true; done", failed: `sends:\n +3 +orders `},
+		"a timer without its topic": {script: "$contrail produce orders x --delay 2s; $contrail topic delete orders --yes;" +
+			"$contrail produce later x --delay 2s; $contrail consume later --group billing --follow --count 1", failed: `discarded:\n +1 +orders `},
 		"an unread lite topic": {script: "$contrail topic create chats --type LITE; $contrail produce chats hi --lite-topic ann --key hi-1",
 			failed: ` 1 +chats +hi-1 .*lite topic\n`},
 	} {
@@ -115,4 +117,17 @@ func TestAWaitForABroadcastingGroup(t *testing.T) {
 		$contrail wait price-1 --group prices-readers --timeout 5s`, "--strict").finish(t, 1)
 	mustMatch(t, output, `@slow reports that it has not finished`, `has not reported its offsets`,
 		`no group received:\n +1 +prices +price-2 +filtered out by prices-readers\ncontrail: the run`)
+}
+
+func TestAnInterruptedCommandThatEndsCleanlyIsNoSuccess(t *testing.T) {
+	t.Parallel()
+	output := newRun(t, `trap 'exit 0' TERM; kill -INT $PPID; while true; do sleep 0.01; done 2> /dev/null`, "--strict").finish(t, 130)
+	if strings.Count(output, "contrail:") != 1 {
+		t.Errorf("the run has said more than its addresses:\n%s", output)
+	}
+}
+
+func TestASearchForRetriesAsksForTheGroupsFlag(t *testing.T) {
+	t.Parallel()
+	mustMatch(t, newRun(t, `$contrail message search --state retried-after-error`).finish(t, 1), `--group`)
 }

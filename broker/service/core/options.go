@@ -88,6 +88,10 @@ type Options struct {
 	Applied func(message.View) // see shard.Options
 	// Delivered is called for each range of a queue that a pull or pop delivers. It must not block.
 	Delivered func(Delivery)
+	// Pulling, if set, is called with the offset that a group's pull asks for, even if it gets nothing. It must not block.
+	Pulling func(group, topic string, queue int32, offset int64)
+	// RetryDropped, if set, is called for a failed message whose group has no retry queues. It must not block.
+	RetryDropped func(group string, v message.View)
 	// Times is called with the times, in Unix µs, at which a log entry was formed, fsynced (0 if
 	// not recorded), committed and responded to, and with the ID of the slowest replica (0 if there
 	// is only one).

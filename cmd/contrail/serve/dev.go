@@ -52,7 +52,7 @@ func DevCommand() *cobra.Command {
 	f := c.Flags()
 	f.SetInterspersed(false) // the flags after the command are its own
 	f.BoolVar(&o.Fast, "fast", false, "shorten delays 1,000 times, retry within 50 ms, and check transactions after 1 s")
-	f.BoolVar(&o.Strict, "strict", false, "fail if there are unexpected dead letters, messages that no group received or rejected sends, or if no client connected")
+	f.BoolVar(&o.Strict, "strict", false, "fail if there are unexpected dead letters, discarded messages, messages that no group received or rejected sends, or if no client connected")
 	f.BoolVar(&o.KeepOpen, "keep-open", false, "keep the node and its console running after the command, until Ctrl-C")
 	f.StringArrayVar(&set, "set", nil, "a node's setting as NAME=VALUE, such as definitionsFile=topics.yaml; can be repeated")
 	return c

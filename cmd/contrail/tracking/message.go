@@ -156,6 +156,9 @@ func (c *messageClient) searchCommand() *cobra.Command {
 					q.Set(param, *v)
 				}
 			}
+			if state := q.Get("state"); state == trail.StateRetriedAfterError && !q.Has("group") {
+				return fmt.Errorf("--state %s needs a consumer group; pass it with --group", state)
+			}
 			if err := cli.SetRecentRange(q, from, to, time.Now()); err != nil {
 				return err
 			}

@@ -101,7 +101,7 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 		case doubt != "" && expected.RestsOnAll(progress):
 			if left <= 0 {
 				return nil, &call.Problem{Status: http.StatusConflict, Title: "the outcome is unknown",
-					Detail: "the key may have further messages: " + doubt, Next: "set from to the start of the test"}
+					Detail: "the key may have further messages: " + doubt, Next: "pass --from (in the API, from) with the start of the test"}
 			}
 		case progress == journey.Met:
 			if bool(in.Expected) && c.ExpectDeadLetter != nil {
@@ -245,7 +245,7 @@ func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journe
 		p.Detail = fmt.Sprintf("a send to %s was rejected: %s", stop.Topic, stop.Text)
 	case stop != nil && !stop.Judged:
 		p.Detail = fmt.Sprintf("the state of message %s is unknown; only a key's latest %d messages are checked", stop.ID, journeyLifecycles)
-		p.Next = "use a key for each test, or set from"
+		p.Next = "use a key for each test, or pass --from (in the API, from)"
 	case stop != nil:
 		p.Detail = fmt.Sprintf("message %s is in %s, to which the group %q does not subscribe", stop.ID, stop.Topic, call.Clip(x.Group))
 		p.Next = "check the group's name, and that its consumer has started"

@@ -136,8 +136,8 @@ func (a addresses) environment() []variable {
 	)
 }
 
-// printAddresses prints the lines that a developer pastes into an application.
-func printAddresses(w io.Writer, a addresses) {
+// printAddresses prints the lines that a developer pastes into an application. keptIn is as in running.
+func printAddresses(w io.Writer, a addresses, keptIn string) {
 	line := func(needs, label, format string) {
 		if needs != "" {
 			fmt.Fprintf(w, "  %-14s %s\n", label, fmt.Sprintf(format, needs))
@@ -153,5 +153,9 @@ func printAddresses(w io.Writer, a addresses) {
 	line(a.grpc, "Go, gRPC", `&golang.Config{Endpoint: "%s", Credentials: &credentials.SessionCredentials{}}`)
 	line(a.otlp, "OpenTelemetry", fmt.Sprintf(setVariable, "OTEL_EXPORTER_OTLP_ENDPOINT", "http://%s"))
 	line(a.console, "Commands", fmt.Sprintf(setVariable, "CONTRAIL_SERVER", "http://%s"))
-	fmt.Fprint(w, "\nTopics and groups appear on their first use. Ctrl-C stops the node and deletes its messages.\n")
+	end := "Ctrl-C stops the node and deletes its messages."
+	if keptIn != "" {
+		end = "Ctrl-C stops the node, and its messages stay in " + keptIn + "."
+	}
+	fmt.Fprintln(w, "\nTopics and groups appear on their first use.", end)
 }

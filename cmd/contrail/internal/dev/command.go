@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -16,6 +17,8 @@ const stopTimeout = 10 * time.Second
 
 // signalled is what shells add to the number of the signal that has ended a command.
 const signalled = 128
+
+const interruptedStatus = signalled + int(syscall.SIGINT)
 
 // checkCommand fails for a command that cannot be started, before a node is started for it.
 func checkCommand(command []string) error {

@@ -125,8 +125,6 @@ func await(done func() bool) {
 	}
 }
 
-const interruptedStatus = signalled + int(syscall.SIGINT)
-
 func statusOf(exit *exec.ExitError) ExitStatus {
 	if windows.NTStatus(exit.ExitCode()) == windows.STATUS_CONTROL_C_EXIT {
 		return ExitStatus(interruptedStatus)

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"syscall"
 	"time"
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
@@ -47,22 +46,28 @@ func Run(ctx context.Context, o Options) (err error) {
 	defer func() { err = errors.Join(err, dir.remove()) }()
 	ownMetrics := variable{name: node.SelfMetrics, value: os.Getenv(node.SelfMetrics)} // before the node sets it
 	n, err := startNode(ctx, &o, dir.path)
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		return ExitStatus(interruptedStatus)
+	}
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.stop()) }()
 	if len(o.Command) == 0 {
-		printAddresses(o.Out, n.addresses)
+		printAddresses(o.Out, n.addresses, n.keptIn)
 		return n.await(ctx)
 	}
 	fmt.Fprintf(o.Notes, "contrail: the name server is %s, and the console is %s\n", n.nameServer, n.consoleURL())
 	failure := runCommand(ctx, o.Command, append(n.environment(), ownMetrics))
 	// On a terminal, Ctrl-C can end the command before this process has noticed the signal.
-	interrupted := ctx.Err() != nil || failure == ExitStatus(signalled+syscall.SIGINT)
+	interrupted := ctx.Err() != nil || failure == ExitStatus(interruptedStatus)
 	if interrupted { // such a run has nothing to report
-		return failure
+		return statusAfterInterrupt(failure)
 	}
 	verdict := report(ctx, o.Notes, n)
+	if ctx.Err() != nil {
+		return statusAfterInterrupt(failure)
+	}
 	if o.KeepOpen {
 		fmt.Fprintf(o.Notes, "contrail: the console stays open at %s until you press Ctrl-C\n", n.consoleURL())
 		err = n.await(ctx)
@@ -71,6 +76,14 @@ func Run(ctx context.Context, o Options) (err error) {
 		failure = verdict
 	}
 	return errors.Join(failure, err)
+}
+
+// statusAfterInterrupt returns the status of an interrupted run. It is no success even if the command has shut down cleanly.
+func statusAfterInterrupt(failure error) ExitStatus {
+	if status, failed := errors.AsType[ExitStatus](failure); failed {
+		return status
+	}
+	return ExitStatus(interruptedStatus)
 }
 
 // progressInterval is the time between two lines about a download.

@@ -19,6 +19,7 @@ type running struct {
 	addresses
 	node.Handle
 	witness *witness // nil without a command
+	keptIn  string   // the user's directory for the data; "" if the data is temporary
 	cancel  context.CancelFunc
 	stopped chan struct{}
 	err     error // set before stopped is closed
@@ -45,6 +46,9 @@ func startNode(ctx context.Context, o *Options, dir string) (*running, error) {
 			return nil, err
 		}
 		n, err := start(ctx, c, len(o.Command) > 0)
+		if err == nil && c.Dir != dir {
+			n.keptIn = c.Dir
+		}
 		if !platform.Is(err, syscall.EADDRINUSE) || attempt == maxStarts {
 			return n, err
 		}

@@ -17,7 +17,9 @@ const noClientText = `contrail: no client connected to this node, so the tests m
 
 // report prints a node's failures. It returns an error if there are any, or if that is unknown.
 func report(ctx context.Context, out io.Writer, n *running) error {
-	if err := n.Settle(ctx); err != nil {
+	if err := n.Settle(ctx); ctx.Err() != nil {
+		return ctx.Err()
+	} else if err != nil {
 		fmt.Fprintln(out, "contrail: what became of the messages is unknown:", err)
 		return errors.New("the run fails with --strict: what became of the messages is unknown")
 	}
@@ -25,8 +27,10 @@ func report(ctx context.Context, out io.Writer, n *running) error {
 	w.end()
 	errorsOf := &reportedErrors{console: &apiclient.Console{Server: n.consoleURL()}, off: n.otlp == ""}
 	dead, expected := w.deadLetters(func(l *letter) string { return errorsOf.describe(ctx, l) })
+	unfinished := w.unfinished(n.Broker())
+	unfinished.print(out)
 	var failures []string
-	for _, s := range []*section{dead, w.unreceived(n.Broker()), &w.rejected} {
+	for _, s := range []*section{dead, &w.discarded, w.unreceived(n.Broker()), &w.rejected} {
 		s.print(out)
 		if !s.empty() {
 			failures = append(failures, "there are "+s.title)
@@ -41,7 +45,11 @@ func report(ctx context.Context, out io.Writer, n *running) error {
 		if !expected.empty() {
 			letters = "unexpected dead letters"
 		}
-		fmt.Fprintf(out, "contrail: found no %s, no messages that no group received, and no rejected sends\n", letters)
+		reservation := ""
+		if !unfinished.empty() {
+			reservation = ", but the messages above may still fail"
+		}
+		fmt.Fprintf(out, "contrail: found no %s, no messages that no group received, and no rejected sends%s\n", letters, reservation)
 	}
 	expected.print(out)
 	if len(failures) > 0 {

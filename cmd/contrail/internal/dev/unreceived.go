@@ -26,14 +26,13 @@ const maxNamedGroups = 4
 
 // unreceived lists the messages that were due, and that the broker has handed to no consumer group.
 func (w *witness) unreceived(b brokerState) *section {
-	l := &unreceivedList{section: section{title: "messages that no group received"}, broker: b, brokerGroup: b.InspectNode().Broker,
-		topics: b.InspectTopics(), committed: map[string]map[queueName]int64{}}
+	l := &unreceivedList{listing: newListing("messages that no group received", b), topics: b.InspectTopics()}
 	described := map[string]inspect.Topic{}
 	for _, t := range l.topics {
 		described[t.Name] = t
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.topics)) { // the broker does not list a topic that is being deleted
-		if t := described[name]; !t.System {
+		if t := described[name]; !t.System && !belongsToGroup(name) { // the original of a retry was received
 			l.addTopic(w.topics[name], t.Groups)
 		}
 	}
@@ -48,11 +47,8 @@ func (w *witness) unreceived(b brokerState) *section {
 }
 
 type unreceivedList struct {
-	section
-	broker      brokerState
-	brokerGroup string
-	topics      []inspect.Topic
-	committed   map[string]map[queueName]int64 // by consumer group, once it has been read
+	listing
+	topics []inspect.Topic
 }
 
 type queueName struct {
@@ -99,7 +95,7 @@ func (l *unreceivedList) addQueue(name queueName, q *queueRecord, groups []strin
 		if known := q.readerOf(group); known != nil {
 			r = *known
 		}
-		r.reached = max(r.reached, l.committedBy(group)[name]-q.first)
+		r.reached = max(r.reached, l.progressOf(group)[name].Committed-q.first)
 		readers = append(readers, r)
 	}
 	common := l.commonReason(name, q, groups)
@@ -152,31 +148,4 @@ func explainLowest(word uint64, i int64, readers []reader, others int) (reason s
 		reasons = append(reasons, fmt.Sprintf("and %d more", others))
 	}
 	return strings.Join(reasons, "; "), alike
-}
-
-// committedBy returns a group's offsets.
-func (l *unreceivedList) committedBy(group string) map[queueName]int64 {
-	if l.committed[group] == nil {
-		g, _ := l.broker.InspectGroup(group)
-		l.committed[group] = map[queueName]int64{}
-		for _, q := range g.Queues {
-			l.committed[group][queueName{q.Topic, q.QueueID}] = q.Committed
-		}
-	}
-	return l.committed[group]
-}
-
-// maxKeyReads limits the messages that are read for one row, whose messages may all have the same key.
-const maxKeyReads = 16
-
-// addKeys names the first messages in word i of a set, if their row still needs examples.
-func (l *unreceivedList) addKeys(r *row, name queueName, first int64, word uint64, i int64) {
-	for ; word != 0 && r.needsKeys() && r.keyReads < maxKeyReads; word &= word - 1 {
-		r.keyReads++
-		offset := first + lowest(word, i)
-		found, _ := l.broker.Read(l.brokerGroup, name.topic, name.id, offset, 1) // the row is true without examples
-		if len(found) == 1 && found[0].QueueOffset() == offset {
-			r.addKey(nameOf(found[0]))
-		}
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
 // forgetfulBroker has topics, but no trace of their consumers.
@@ -24,9 +25,12 @@ func (forgetfulBroker) Read(_, topic string, _ int32, from int64, _ int) ([]mess
 	return []message.View{stored(topic, from, "")}, nil
 }
 
-func stored(topic string, offset int64, tag string) message.View {
+func stored(topic string, offset int64, tag string, more ...string) message.View {
 	host := netip.MustParseAddrPort("127.0.0.1:10911")
 	properties := message.AppendProperty(message.AppendProperty(nil, message.PropTags, tag), message.PropKeys, fmt.Sprint("key-", offset))
+	for pair := range slices.Chunk(more, 2) {
+		properties = message.AppendProperty(properties, pair[0], pair[1])
+	}
 	v := message.View(message.Append(nil, &message.Draft{Topic: []byte(topic), Properties: properties, BornHost: host, StoreHost: host}))
 	message.Place(v, 0, offset, 0, 0)
 	return v
@@ -124,5 +128,71 @@ func TestATopicThatTheBrokerDoesNotListIsChecked(t *testing.T) {
 	s := w.unreceived(forgetfulBroker{{Name: "timers", System: true}})
 	if len(s.rows) != 1 || s.rows[0].subject != "orders" || s.rows[0].count != 1 {
 		t.Errorf("got %v", countsOf(s))
+	}
+}
+
+func TestDiscardedMessagesAreListed(t *testing.T) {
+	w := newWitness()
+	w.Stored(stored(txn.DiscardTopic, 0, "", message.PropRealTopic, "orders"))
+	w.RetryDropped("billing", stored("orders", 1, ""))
+	rows := w.discarded.rows
+	if len(rows) != 2 || rows[0].subject != "orders" || rows[0].keys[0] != "key-0" || rows[1].keys[0] != "key-1" {
+		t.Errorf("got %v", countsOf(&w.discarded))
+	}
+}
+
+func TestAPullPastAMessageSkipsIt(t *testing.T) {
+	w := newWitness()
+	for offset := range int64(3) {
+		w.Stored(stored("orders", offset, ""))
+	}
+	w.Pulling("a", "orders", 0, 2)
+	w.Pulling("a", "orders", 0, 4) // beyond the end
+	want := map[string]int64{"skipped by a": 2, "still waiting for a": 1}
+	if got := countsOf(w.unreceived(forgetfulBroker{{Name: "orders"}})); !maps.Equal(got, want) {
+		t.Errorf("got %v", got)
+	}
+}
+
+// brokerWithGroup describes every group in the same way.
+type brokerWithGroup struct {
+	forgetfulBroker
+	group inspect.Group
+}
+
+func (b brokerWithGroup) InspectGroup(string) (inspect.Group, bool) { return b.group, true }
+
+func TestARetryIsUnfinishedUntilItIsAcknowledged(t *testing.T) {
+	const retries = message.RetryPrefix + "a"
+	w, b := newWitness(), brokerWithGroup{group: inspect.Group{Queues: []inspect.GroupQueue{{Topic: retries}}}}
+	expect := func(step string, want map[string]int64) {
+		t.Helper()
+		if got := countsOf(w.unfinished(b)); !maps.Equal(got, want) {
+			t.Errorf("%s: got %v", step, got)
+		}
+	}
+	w.Stored(stored("SCHEDULE_TOPIC_XXXX", 0, "", message.PropRealTopic, retries))
+	expect("delayed", map[string]int64{awaitsRetry: 1})
+	w.Stored(stored(retries, 0, ""))
+	expect("due", map[string]int64{awaitsRetry: 1})
+	if s := w.unreceived(forgetfulBroker{{Name: "SCHEDULE_TOPIC_XXXX", System: true}}); !s.empty() {
+		t.Errorf("the retry fails the run: %v", countsOf(s))
+	}
+	w.Delivered(&service.Delivery{Topic: retries, Group: "a", To: 1, Pulled: stored(retries, 0, "")})
+	expect("delivered", map[string]int64{unacknowledged: 1})
+	b.group.Queues[0].Committed = -1
+	expect("own offsets", nil)
+	b.group.Queues[0].Committed = 1
+	expect("committed", nil)
+	w.Delivered(&service.Delivery{Topic: retries, Group: "a", To: 1, Popped: []int64{0}})
+	b.group.Queues[0].InFlight = 1
+	expect("popped", map[string]int64{unacknowledged: 1})
+}
+
+func TestTheBannerNamesADirectoryThatIsKept(t *testing.T) {
+	var out strings.Builder
+	printAddresses(&out, addresses{}, "my-data")
+	if !strings.Contains(out.String(), "my-data") || strings.Contains(out.String(), "deletes") {
+		t.Error(out.String())
 	}
 }

@@ -17,8 +17,11 @@ import (
 type Witness interface {
 	Stored(message.View)
 	Delivered(*service.Delivery)
+	// Pulling and RetryDropped are as in service.Options.
+	Pulling(group, topic string, queue int32, offset int64)
+	RetryDropped(group string, v message.View)
 	SendRejected(topic, keys, reason string)
-	TopicDeleted(topic string)
+	Event(*journal.Event)
 	// ExpectDeadLetter is as in server.Options.
 	ExpectDeadLetter(group, topic, tag, name string)
 }
@@ -29,16 +32,14 @@ func (n *node) witnessed(o service.Options) service.Options {
 		return o
 	}
 	recordDelivery, recordEvent := o.Delivered, o.OnEvent
-	o.Applied = n.witness.Stored
+	o.Applied, o.Pulling, o.RetryDropped = n.witness.Stored, n.witness.Pulling, n.witness.RetryDropped
 	o.Delivered = func(d service.Delivery) {
 		recordDelivery(d)
 		n.witness.Delivered(&d)
 	}
 	o.OnEvent = func(e journal.Event) {
 		recordEvent(e)
-		if e.Detail[journal.DetailCode] == journal.TopicDeleted {
-			n.witness.TopicDeleted(e.Topic)
-		}
+		n.witness.Event(&e)
 	}
 	return o
 }
