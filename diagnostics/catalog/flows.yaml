@@ -165,8 +165,25 @@ obstacle.unrelated:
 obstacle.none:
   en: "No flow can be derived: no two topics that you can read share keys, business IDs or trace IDs in this time range."
   zh: "无法推导流程：在此时间范围内，你可读取的主题之间没有共同的 Key、业务 ID 或 Trace ID。"
+obstacle.incomplete:
+  en: "Whether there is a flow is unknown, because {gap}. Choose a time range without that gap."
+  zh: "无法确定是否存在流程，因为{gap}。请选择不含该缺失的时间范围。"
+
+# Why no stopped keys can be listed, if a gap may hide those that arrived.
+step-unknown:
+  en: "whether any key has taken this step is unknown"
+  zh: "无法确定是否有 Key 经过此步骤"
+step-unknown.detail:
+  en: "no key of {from} was found in {step}, but {gap}"
+  zh: "未在 {step} 中找到 {from} 的 Key，但{gap}"
+step-unknown.next:
+  en: "choose a time range without that gap"
+  zh: "请选择不含该缺失的时间范围"
 
 # The limits of the sample.
+read-gap:
+  en: "Some keys may be missing from this result, because {gap}."
+  zh: "此结果可能缺少部分 Key，因为{gap}。"
 read-sampled:
   en: "The figures marked with ~ come from a sample of keys. The list of stopped keys checks them all."
   zh: "带 ~ 的数字来自 Key 抽样。中断 Key 的列表会检查全部 Key。"

@@ -336,6 +336,25 @@ func TestAGapOrTheEdgeIsNoStop(t *testing.T) {
 	}
 }
 
+func TestAGapMayHideAFlow(t *testing.T) {
+	w := newWorld()
+	w.send("few", 0, "order-1")
+	w.each(100, func(_ int, at int64, key string) { w.send("alone", at, key) })
+	for topic, want := range map[string]string{"empty": NoMessages, "few": TooFew, "alone": Unrelated, "": noSharedKeys} {
+		for gap, want := range map[trail.Gap]string{
+			{Code: trail.GapFull, ToMicros: begin + second}:            Incomplete,
+			{Code: trail.GapMigrating, Source: trail.SourceElsewhere}:  Incomplete,
+			{Code: trail.GapLost, ToMicros: begin - second}:            want,
+			{Code: trail.GapLeaderChange, Source: trail.SourceJournal}: want,
+		} {
+			w.gaps = []trail.Gap{gap}
+			if got := w.survey(t).Obstacle(topic); got != want {
+				t.Errorf("%q with the gap %s: got %s, want %s", topic, gap.Code, got, want)
+			}
+		}
+	}
+}
+
 // The second key is never passed on, and looks like the first. A list or a replay would therefore have every message.
 func TestKeysThatLookAlike(t *testing.T) {
 	for _, cases := range []int{300, 6000} {

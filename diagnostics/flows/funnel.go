@@ -19,6 +19,7 @@ const (
 	Counters    = "counters"     // the keys are equal to another topic's, but may be two counters
 	Unproven    = "unproven"     // another topic has its business IDs, but nothing shows that one follows the other
 	Unrelated   = "unrelated"    // no other topic has its keys, business IDs or trace IDs
+	Incomplete  = "incomplete"   // the trail has a gap, which may hide its messages or those that follow them
 )
 
 // Limits of a funnel.
@@ -29,6 +30,9 @@ const (
 
 // A Funnel is the steps that follow a first one.
 type Funnel struct {
+	// whether the trail has a gap, so that the rows may lack keys
+	Incomplete bool `json:"incomplete,omitempty"`
+
 	// Rows lists the steps as a tree, each after the one that it follows. The first is the start.
 	Rows []Row `json:"rows"`
 	// Truncated reports that steps beyond the limit of 100 are left out.
@@ -300,8 +304,23 @@ func (s *Survey) producerOf(step trail.FlowStep) (most string) {
 	return most
 }
 
-// Obstacle returns why a topic is in no flow.
+// Obstacle returns why a topic is in no flow or, if topic is empty, why there is no flow at all.
 func (s *Survey) Obstacle(topic string) string {
+	obstacle := s.obstacleInSample(topic)
+	claimsAbsence := obstacle == NoMessages || obstacle == TooFew || obstacle == Unrelated || obstacle == noSharedKeys
+	if claimsAbsence && !s.Coverage.AllMessages().Holds() {
+		return Incomplete
+	}
+	return obstacle
+}
+
+// noSharedKeys is the obstacle for the empty topic, which stands for all.
+const noSharedKeys = "none"
+
+func (s *Survey) obstacleInSample(topic string) string {
+	if topic == "" {
+		return noSharedKeys
+	}
 	messages, keys := 0, map[string]bool{}
 	for _, m := range s.messages {
 		if m.Topic == topic && !m.onlyByID {

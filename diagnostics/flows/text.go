@@ -119,7 +119,7 @@ func (f *Funnel) Localize(l catalog.Locale) {
 	case len(r.Reasons) == 1 && r.Reasons[0].Reason == Unknown:
 		code = "complete-partly"
 	case r.Missing > 0:
-	case slices.ContainsFunc(f.Rows, func(r Row) bool { return r.Unknown > 0 && r.Unindexed.Later > 0 }):
+	case f.Incomplete, slices.ContainsFunc(f.Rows, func(r Row) bool { return r.Unknown > 0 && r.Unindexed.Later > 0 }):
 		code = "complete-partly"
 	case slices.ContainsFunc(f.Rows, func(r Row) bool { return !r.Exact }):
 		code = "complete-sampled"

@@ -250,7 +250,7 @@ func (h *history) summarize(queues []QueueOwners) Sentence {
 	}
 	pairs := []any{"gaps", gaps, "time", longest, "queues", len(queues), "changes", changes}
 	switch {
-	case len(h.snap.Work.Holes) > 0:
+	case len(h.snap.Work.Holes) > 0 || h.snap.Gap != nil:
 		return newSentence("owners-incomplete")
 	case gaps > 0:
 		return newSentence("owners-gaps", pairs...)

@@ -26,6 +26,7 @@ type Snapshot struct {
 	Silent     []Topic // subscribed topics that are empty or missing
 	PopMode    bool    // the broker tells the group's remoting consumers to pop, which their heartbeats do not show
 	Diagnosis  Diagnosis
+	Gap        *trail.Gap // if Work has no consumers, a gap in the trail that may hide them
 }
 
 // A SelfReport is a consumer's response to a query for its state.

@@ -28,3 +28,14 @@ func TestAbsenceGap(t *testing.T) {
 		}
 	}
 }
+
+func TestAGapOfBothSourcesIsListedOnce(t *testing.T) {
+	r := &Reconciliation{coverage: trail.Coverage{ToMicros: 9e6, Gaps: []trail.Gap{
+		{Code: trail.GapLost, Source: trail.SourceLog, ToMicros: 2e6},
+		{Code: trail.GapLost, Source: trail.SourceJournal, ToMicros: 2e6},
+		{Code: trail.GapLost, Source: trail.SourceJournal, ToMicros: 7e6},
+	}}}
+	if got := r.Header().Gaps; len(got) != 2 {
+		t.Errorf("got %+v, want two gaps", got)
+	}
+}

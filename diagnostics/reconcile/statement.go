@@ -195,13 +195,21 @@ func (r *Reconciliation) Header() *Statement {
 	}
 	for _, source := range []string{"", trail.SourceState, trail.SourceElsewhere} {
 		for _, g := range r.coverage.Missing(trail.Need{Source: source, FromMicros: s.FromMicros, Lag: trail.UsualLag}) {
-			s.Gaps = append(s.Gaps, verdict.GapEvidence(g))
+			s.addGap(g)
 		}
 	}
 	if r.newer > 0 {
-		s.Gaps = append(s.Gaps, verdict.GapEvidence(r.newerGap()))
+		s.addGap(r.newerGap())
 	}
 	return s
+}
+
+// addGap lists a gap, unless one with the same description is listed. The log and the journal often have the same gap.
+func (s *Statement) addGap(g trail.Gap) {
+	e := verdict.GapEvidence(g)
+	if !slices.ContainsFunc(s.Gaps, func(listed verdict.Evidence) bool { return listed.Text == e.Text }) {
+		s.Gaps = append(s.Gaps, e)
+	}
 }
 
 // addTo counts n messages in their row, which it appends if totals does not have it.

@@ -159,6 +159,11 @@ func (c *Coverage) Complete() Proof {
 	return c.Prove(Need{FromMicros: c.FromMicros}).And(c.Prove(Need{Source: SourceElsewhere, FromMicros: c.FromMicros}))
 }
 
+// AllMessages is like Complete for claims that depend only on which messages were stored, and not on their deliveries.
+func (c *Coverage) AllMessages() Proof {
+	return c.Prove(Need{Source: SourceLog, FromMicros: c.FromMicros}).And(c.Prove(Need{Source: SourceElsewhere, FromMicros: c.FromMicros}))
+}
+
 // CurrentState checks that the state of a broker group, or of all if broker is empty, is up to date on this node.
 func (c *Coverage) CurrentState(broker string) Proof {
 	return c.Prove(Need{Broker: broker, Source: SourceState, FromMicros: c.FromMicros})

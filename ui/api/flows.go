@@ -1,11 +1,14 @@
 package api
 
 import (
+	"maps"
+
 	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/diagnostics/replay"
+	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -14,7 +17,7 @@ type Flows struct {
 	FromMicros int64          `json:"fromMicros"` // start of the range, in Unix microseconds
 	ToMicros   int64          `json:"toMicros"`   // end of the range, in Unix microseconds
 	Funnels    []flows.Funnel `json:"funnels"`    // the flows, the largest first
-	// if there is no funnel, why: no-messages, too-few, no-keys, constant-key, reused-keys, counters, unproven, unrelated or none
+	// if there is no funnel, why: no-messages, too-few, no-keys, constant-key, reused-keys, counters, unproven, unrelated, none, or incomplete if a gap in the trail may hide one
 	Obstacle string         `json:"obstacle"`
 	Notes    []FlowNote     `json:"notes"`    // that reason, and how the result is limited
 	Periods  []flows.Period `json:"periods"`  // the times that were read, without the gaps in the trail
@@ -35,8 +38,22 @@ func NewFlowNote(code string, pairs ...any) FlowNote {
 	return n
 }
 
+// NewFlowGapNote returns a note in English that names a gap in the trail.
+func NewFlowGapNote(code string, gap trail.Gap, pairs ...any) FlowNote {
+	n := FlowNote{Code: code, Values: catalog.Values(pairs...)}
+	maps.Copy(n.Values, verdict.GapValues(gap))
+	n.Localize(catalog.Locale{})
+	return n
+}
+
 // Localize implements catalog.Localizer.
-func (n *FlowNote) Localize(l catalog.Locale) { n.Text = flows.Section.Text(l, n.Code, n.Values) }
+func (n *FlowNote) Localize(l catalog.Locale) {
+	values := maps.Clone(n.Values)
+	if gap := values["gap"]; gap != "" { // its phrase is in another section
+		values["gap"] = verdict.Section.Text(l, gap, n.Values)
+	}
+	n.Text = flows.Section.Text(l, n.Code, values)
+}
 
 // StoppedKeys lists the keys that have not reached a step. Every key of the range was checked.
 type StoppedKeys struct {

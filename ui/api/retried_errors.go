@@ -1,5 +1,7 @@
 package api
 
+import "github.com/contrailmq/contrail/diagnostics/verdict"
+
 // RetriedErrors counts by error the messages that a consumer group has retried and not dead-lettered, or that it has acknowledged despite
 // an error. A message search with the same group and range, an error's ID and the state retried-after-error or acked-with-error lists
 // that error's messages.
@@ -11,6 +13,8 @@ type RetriedErrors struct {
 	Recorded   bool           `json:"recorded"`   // whether the trail has any report of an application; if not, nothing is known
 	FromMicros int64          `json:"fromMicros"` // start of the range, Unix µs
 	ToMicros   int64          `json:"toMicros"`   // end of the range, Unix µs
+	// a gap in the trail that may hide errors, so that the counts are lower bounds; absent if there is none
+	Gap *verdict.Evidence `json:"gap,omitempty"`
 }
 
 // RetriedError is an error with the messages that were retried or acknowledged after it.

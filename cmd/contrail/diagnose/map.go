@@ -54,6 +54,9 @@ func MapCommand() *cobra.Command {
 				default:
 					printApplicationMap(w, a.Applications)
 				}
+				if complete := a.Coverage.Complete(); a.Answer == trail.Found && !complete.Holds() {
+					fmt.Fprintf(w, "\nSome traffic may be missing, because %s.\n", cli.OneLine(verdict.GapEvidence(complete.Gap()).Text))
+				}
 			})
 		},
 	}

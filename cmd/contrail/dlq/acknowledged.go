@@ -50,6 +50,8 @@ func (w *client) showAcknowledged(cmd *cobra.Command, console *apiclient.Console
 
 func acknowledgedHeadline(group string, all *api.RetriedErrors) string {
 	switch n := len(all.Errors) + all.Omitted; {
+	case n == 0 && all.Gap != nil:
+		return fmt.Sprintf("whether %s acknowledged messages despite errors is unknown, because %s", group, all.Gap.Text)
 	case !all.Recorded:
 		return "no application has reported its errors over OTLP"
 	case n > 0:
@@ -76,6 +78,9 @@ func WriteErrorCounts(w io.Writer, all *api.RetriedErrors) {
 	}
 	if all.Omitted > 0 {
 		fmt.Fprintf(w, "Not listed: %s.\n", format.Plural(all.Omitted, "rarer error"))
+	}
+	if all.Gap != nil && len(all.Errors) > 0 {
+		fmt.Fprintf(w, "There may be more errors, because %s.\n", all.Gap.Text)
 	}
 	if all.Truncated && all.Examined == 0 {
 		fmt.Fprintln(w, "The errors of these messages could not be read.")

@@ -54,7 +54,9 @@ func WorkOf(c *call.Call, ctx context.Context, l *groups.Snapshot) api.GroupWork
 	out := api.GroupWork{Group: l.Group.Name, FromMicros: l.FromMicros, ToMicros: l.ToMicros, StepMicros: l.StepMicros,
 		Slice: l.Work.SliceMicros, Counted: l.Work.WorkMicros, Holes: l.Work.Holes, Answer: trail.Found,
 		Reason: l.NoTrail, Current: l.Current()}
-	if len(l.Work.Members) == 0 {
+	if l.Gap != nil {
+		out.Answer, out.Reason = trail.NotRecorded, l.Gap.Reason
+	} else if len(l.Work.Members) == 0 {
 		out.Answer = trail.Nothing
 	}
 	if l.NoTrail != "" {
@@ -96,6 +98,12 @@ func GroupSnapshot(c *call.Call, ctx context.Context, g inspect.Group, from, to 
 	l.Work, err = c.Trail.GroupWork(ctx, trail.GroupQuery{Group: g.Name, Topics: queueTopics(&g), FromMicros: from,
 		ToMicros: l.ToMicros, StepMicros: l.StepMicros})
 	l.StepMicros = max(l.StepMicros, l.Work.StepMicros)
+	if err == nil && len(l.Work.Members) == 0 {
+		coverage := c.Trail.Coverage(ctx, from, l.ToMicros)
+		if complete := coverage.Complete(); !complete.Holds() {
+			l.Gap = new(complete.Gap())
+		}
+	}
 	switch {
 	case errors.Is(err, call.ErrNoTrail):
 		l.NoTrail, l.TrailOff = call.NoTrailText, true

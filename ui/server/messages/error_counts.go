@@ -10,6 +10,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/timelimit"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/attempts"
 	"github.com/contrailmq/contrail/ui/api"
@@ -70,6 +71,10 @@ func countErrors(c *call.Call, q trail.AttemptQuery, within *KeyRange, selected 
 	var err error
 	if out.FromMicros, out.ToMicros, err = within.Bounds(c); err != nil {
 		return nil, err
+	}
+	coverage := c.Trail.Coverage(c.Ctx, out.FromMicros, out.ToMicros)
+	if complete := coverage.Complete(); !complete.Holds() {
+		out.Gap = new(verdict.GapEvidence(complete.Gap()))
 	}
 	if out.Recorded = c.Trail.HasReports(c.Ctx); !out.Recorded {
 		return &out, nil

@@ -36,6 +36,7 @@ func (s *Stopped) Notes() (notes []api.FlowNote) {
 	if s.isSample {
 		notes = append(notes, api.NewFlowNote("twice-sample"))
 	}
+	notes = append(notes, gapNotes(&s.Survey.Coverage)...)
 	return append(notes, unindexedNotes(&s.Row)...)
 }
 

@@ -44,8 +44,9 @@ func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
 	if err := s.AddReasons(ctx, judgeOf(c), out.Funnels); err != nil {
 		return nil, flowFailed(ctx, err)
 	}
-	sampled := false
+	sampled, complete := false, s.Coverage.AllMessages()
 	for i := range out.Funnels {
+		out.Funnels[i].Incomplete = !complete.Holds()
 		out.Funnels[i].Localize(catalog.Locale{})
 		sampled = sampled || slices.ContainsFunc(out.Funnels[i].Rows, func(r flows.Row) bool { return !r.Exact })
 	}
@@ -58,12 +59,14 @@ func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
 		if err := call.RequireKeys(ctx, start.Topic); err != nil {
 			return nil, err
 		}
-		out.Obstacle = "none"
-		if start.Topic != "" {
-			out.Obstacle = s.Obstacle(start.Topic)
-		}
+		out.Obstacle = s.Obstacle(start.Topic)
 	}
-	note(out.Obstacle != "", "obstacle."+out.Obstacle, "topic", start.Topic)
+	if out.Obstacle == flows.Incomplete {
+		out.Notes = append(out.Notes, api.NewFlowGapNote("obstacle.incomplete", complete.Gap(), "topic", start.Topic))
+	} else {
+		note(out.Obstacle != "", "obstacle."+out.Obstacle, "topic", start.Topic)
+		out.Notes = append(out.Notes, gapNotes(&s.Coverage)...)
+	}
 	if out.Obstacle != "" && out.Obstacle != flows.NoMessages {
 		out.Notes = append(out.Notes, unindexedObstacle(ctx, c, out, start.Topic)...)
 	}
@@ -81,6 +84,14 @@ func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
 	note(s.TopicsLeftOut > 0, "read-topics", "topics", s.TopicsLeftOut)
 	note(slices.ContainsFunc(c.TrailScope.HiddenKeys, func(t string) bool { return call.CanRead(ctx, t) }), "read-masked")
 	return out, nil
+}
+
+// gapNotes returns a note if a gap in the trail may hide keys.
+func gapNotes(c *trail.Coverage) []api.FlowNote {
+	if complete := c.AllMessages(); !complete.Holds() {
+		return []api.FlowNote{api.NewFlowGapNote("read-gap", complete.Gap())}
+	}
+	return nil
 }
 
 // checkSteps returns an error unless the user can follow keys in the steps. A step without a topic is ignored.
@@ -191,9 +202,7 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 		link.Group, link.GroupEvidence = in.Group, flows.ByUser
 	}
 	if out.Row = out.Survey.RowOf(link); out.Row.Reached+out.Row.Scheduled == 0 { // a wrong name must not look like a total loss
-		return out, &call.Problem{Status: http.StatusUnprocessableEntity, Title: "no key has taken this step",
-			Detail: fmt.Sprintf("none of the %d sampled keys of %s has reached %s in this time range", out.Row.Keys, call.Clip(from.String()), call.Clip(to.String())),
-			Next:   "check the topics and the tags, or start the range at a time when the step worked"}
+		return out, noKeyArrived(c.Locale, &out.Survey.Coverage, out.Row.Keys, from, to)
 	}
 	if out.History, err = out.Survey.History(out.Ctx, &out.Row); err != nil {
 		return out, flowFailed(out.Ctx, err)
@@ -217,6 +226,20 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 		c.AuditIDList(from.Topic, out.Row.IDField)
 	}
 	return out, nil
+}
+
+// noKeyArrived returns the error for a step that none of the sampled keys has taken.
+func noKeyArrived(l catalog.Locale, coverage *trail.Coverage, keys int, from, to trail.FlowStep) *call.Problem {
+	earlier, later := call.Clip(from.String()), call.Clip(to.String())
+	if complete := coverage.AllMessages(); !complete.Holds() {
+		detail := api.NewFlowGapNote("step-unknown.detail", complete.Gap(), "from", earlier, "step", later)
+		detail.Localize(l)
+		return &call.Problem{Status: http.StatusUnprocessableEntity, Title: flows.Section.Text(l, "step-unknown", nil),
+			Detail: detail.Text, Next: flows.Section.Text(l, "step-unknown.next", nil)}
+	}
+	return &call.Problem{Status: http.StatusUnprocessableEntity, Title: "no key has taken this step",
+		Detail: fmt.Sprintf("none of the %d sampled keys of %s has reached %s in this time range", keys, earlier, later),
+		Next:   "check the topics and the tags, or start the range at a time when the step worked"}
 }
 
 // StoppedKeys lists the keys that have not reached a step, with the reasons and what sets them apart.
@@ -257,7 +280,7 @@ func summaryOf(found *Stopped) api.FlowNote {
 		code = "twice-keys"
 	case found.reason == flows.Underway:
 		code, keys = "underway-keys", counts[flows.Underway]
-	case keys == 0 && (counts[flows.Unknown] > 0 || r.Unindexed.Earlier > 0):
+	case keys == 0 && (counts[flows.Unknown] > 0 || r.Unindexed.Earlier > 0 || !found.Survey.Coverage.AllMessages().Holds()):
 		code = "stopped-unknown"
 	case keys == 0:
 		code = "stopped-none"

@@ -68,6 +68,7 @@ function Account({ pair, choice, countsBacklog }: AccountProps): ReactNode {
   const w = useT().ledger
   const query = useLedger(pair, useRange().range)
   const s = query.error ? undefined : query.data
+  const whyEmpty = ({ gaps }: Ledger): string => (gaps.length > 0 ? w.unknown(gaps[0].text) : w.none(pair.topic))
   return (
     <section className="ledger-chart" data-test="ledger-chart">
       <div className="sect-head chart">
@@ -94,7 +95,7 @@ function Account({ pair, choice, countsBacklog }: AccountProps): ReactNode {
       {s?.stored ? (
         <Bars statement={s} />
       ) : (
-        <p className="dim">{query.error ? `? ${query.error.message}` : s ? w.none(pair.topic) : w.loading}</p>
+        <p className="dim">{query.error ? `? ${query.error.message}` : s ? whyEmpty(s) : w.loading}</p>
       )}
     </section>
   )

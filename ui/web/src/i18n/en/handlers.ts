@@ -18,6 +18,7 @@ export const handlers = {
       'A handler can log an error and still do its work, for example after a duplicate key, a call that it repeated, or a failed side job. A replay would handle those messages twice. Check that the work was not done, and replay one error at a time.',
     mixed: 'The selected messages have different errors, and some of those may be harmless. Choose one.',
     none: 'No error was reported for the messages that this group acknowledged in this time range.',
+    unknown: (gap: string) => `Whether errors were reported in this time range is unknown, because ${gap}.`,
     noReports: 'No application has reported its errors over OTLP.',
     examined: (n: string) => `The list covers only the newest ${counted(n, 'message')}, so there may be more errors.`,
     omitted: (n: string) => `Not listed: ${counted(n, 'rarer error')}.`,

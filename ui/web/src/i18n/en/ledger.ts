@@ -16,6 +16,7 @@ export const ledger = {
     'not-subscribed': 'not subscribed',
     unknown: 'unknown',
   } as Record<string, string>,
+  unknown: (gap: string) => `No messages were found, but ${gap}.`,
   none: (topic: string) => `The trail has no messages of ${topic} in this time range.`,
   loading: 'Counting the messages…',
   gaps: 'The trail has gaps in this time range',

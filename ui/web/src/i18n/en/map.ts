@@ -31,6 +31,7 @@ export const map = {
   focus: 'Click to show only upstream and downstream',
   focusedOn: (name: string) => `Focused on ${name}`,
   open: (name: string) => `Open ${name}`,
+  trafficUnknown: (name: string) => `Whether ${name} had traffic is unknown, because the trail has gaps.`,
   noTraffic: (name: string) => `${name} had no traffic in this time range.`,
   drawn: (n: string, all: string) =>
     `The map shows the ${n} busiest of ${all} connections; the table lists them all. Click a node to focus on it.`,

@@ -18,6 +18,7 @@ export const ledger: typeof en = {
     'not-subscribed': '未订阅',
     unknown: '未知',
   },
+  unknown: (gap) => `未找到消息，但${gap}。`,
   none: (topic) => `轨迹中没有 ${topic} 在该时间范围内的消息。`,
   loading: '正在统计…',
   gaps: '该时间范围内的轨迹有缺口',

@@ -22,6 +22,7 @@ export const map: typeof en = {
   focus: '点击后只显示其上下游',
   focusedOn: (name) => `只看 ${name} 的上下游`,
   open: (name) => `打开 ${name}`,
+  trafficUnknown: (name) => `消息轨迹有缺失，无法确定 ${name} 是否有流量。`,
   noTraffic: (name) => `这段时间内没有消息经过 ${name}。`,
   drawn: (n, all) => `图中为 ${all} 条连线中最忙的 ${n} 条，表格中有全部。点击名称可只看其上下游。`,
   omitted: (n) => `另有 ${n} 条消息较少的连线未列出。`,

@@ -190,7 +190,7 @@ function DeadCount({ cause: { dead }, known }: { cause: Cause; known: boolean })
 
 function RetriedCount({ group, cause, all }: { group: string; cause: Cause; all: RetriedErrors }): ReactNode {
   if (!cause.error) return <span className="dim">–</span>
-  if (!cause.retried) return <span className="dim">{all.truncated || all.omitted ? '?' : 0}</span>
+  if (!cause.retried) return <span className="dim">{all.truncated || all.omitted || all.gap ? '?' : 0}</span>
   const search = {
     group,
     error: cause.error.id,

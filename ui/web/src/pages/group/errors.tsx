@@ -25,11 +25,16 @@ export function AcknowledgedErrors({ group }: { group: string }): ReactNode {
       return get<RetriedErrors>(`/groups/${encodeURIComponent(group)}/acknowledged-errors`, params, signal)
     },
   })
+  const headline = (all: RetriedErrors): string => {
+    if (all.errors.length > 0) return all.gap ? `${w.caution} ${t.incomplete}` : w.caution
+    if (all.gap) return w.unknown(all.gap.text)
+    return all.recorded ? w.none : w.noReports
+  }
   return (
     <Loaded query={query}>
       {(all) => (
         <section className="error-list" aria-label={w.tab} data-test="acknowledged-errors">
-          <p className="pad">{all.errors.length > 0 ? w.caution : all.recorded ? w.none : w.noReports}</p>
+          <p className="pad">{headline(all)}</p>
           {all.errors.length > 0 && (
             <table className="plain-table">
               <thead>

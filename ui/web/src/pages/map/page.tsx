@@ -9,6 +9,7 @@ import { useRange, useUrl } from '../../app/url'
 import { useT, type Dictionary } from '../../i18n'
 import { cli } from '../../lib/cli'
 import { count } from '../../lib/format'
+import { notableGaps } from '../../lib/gaps'
 import {
   edgesAround,
   failureRatio,
@@ -139,7 +140,7 @@ function GroupsView({ map, at }: { map: TrafficMap; at: number }) {
         {focus && <NodeLink kind={focus.slice(0, focus.indexOf(':'))} name={name} label={w.open(name)} />}
       </div>
       {lines.length === 0 ? (
-        <p className="pad">{w.noTraffic(name)}</p>
+        <p className="pad">{notableGaps(map.coverage).length > 0 ? w.trafficUnknown(name) : w.noTraffic(name)}</p>
       ) : (
         <Diagram nodes={nodes} lines={drawn} at={focus} fit={params.zoom !== '1'} choose={choose} />
       )}
