@@ -58,7 +58,7 @@ type memory struct {
 // A shippedKey is the Go form of extentKey.
 type shippedKey struct {
 	node, broker, source string
-	single               int // numbers the rows that are groups of their own
+	single               int // numbers the rows that are not grouped
 }
 
 // write adds the rows of a table.
@@ -94,7 +94,7 @@ func (m *memory) record(blocks []trail.Shipped) {
 	}
 }
 
-// A memorySnapshot has what a view of a store in memory needs besides its rows.
+// A memorySnapshot describes the gaps and the extent of a view of a store in memory.
 type memorySnapshot struct {
 	shipped []trail.Shipped // as Reader.summary returns it
 	dropped recent.Dropped

@@ -81,7 +81,7 @@ func (a *Archive) Expire(micros int64) {
 	}
 }
 
-// Snapshot returns the rows, and what is missing from them.
+// Snapshot returns the rows, and describes the dropped ones.
 func (a *Archive) Snapshot() ([]*Segment, Dropped) {
 	all := make([]*Segment, len(a.segments))
 	for i, s := range a.segments {

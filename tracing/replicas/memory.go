@@ -14,7 +14,7 @@ import (
 // Memory describes a trail that is only in this process. Each start derives it again from the logs and the journals.
 type Memory struct {
 	Bytes   int
-	Started time.Time // when the node began to start
+	Started time.Time // before the node accepted its first message
 	// NodeName is set in a cluster. The trail has only what this node's replicas and journals have, so Options.Cluster must be nil.
 	NodeName func(node uint64) string
 }
@@ -46,7 +46,7 @@ func (t *Set) memoryShipping(g *BrokerGroup) ship.Options {
 		Shipped:    telemetry.Shipped,
 		FS:         vfs.NewMem(), // a checkpoint must not outlive the rows
 		Rebuilds:   true,
-		Release:    func(uint64) {}, // the next start needs the journal, which has a size limit of its own
+		Release:    func(uint64) {}, // the next start needs the journal, which limits its own size
 		BlockBytes: t.o.Memory.Bytes / blocksInMemory,
 	}
 }

@@ -2,7 +2,7 @@ package wiring
 
 import "github.com/contrailmq/contrail/tracing/trail"
 
-// gapsOfOtherNodes returns what a trail in memory lacks in a cluster. Any node may have delivered a message, and the replica of a
+// gapsOfOtherNodes returns the gaps of a trail in memory in a cluster. Any node may have delivered a message, and the replica of a
 // broker group that this node does not lead may be behind. After a forced promotion, the other site may have stored more.
 func (t *Trail) gapsOfOtherNodes() []trail.Gap {
 	const reason = "the trail is in memory, and has only this node's records"

@@ -48,14 +48,14 @@ func OwnedByUser(name string) bool {
 	if err != nil || owner == nil {
 		return false
 	}
-	if owner.IsWellKnown(windows.WinBuiltinAdministratorsSid) { // they own what an elevated process creates
+	if owner.IsWellKnown(windows.WinBuiltinAdministratorsSid) { // they own the files of an elevated process
 		return windows.GetCurrentProcessToken().IsElevated()
 	}
 	user, err := currentUser()
 	return err == nil && owner.Equals(user)
 }
 
-// crowds lists the groups that include other users without anybody having chosen them. Single accounts do not count, because
+// crowds lists the groups that include other users by default. Single accounts do not count, because
 // Windows and backup programs add their own to the files of a profile.
 var crowds = []windows.WELL_KNOWN_SID_TYPE{windows.WinWorldSid, windows.WinAuthenticatedUserSid, windows.WinInteractiveSid,
 	windows.WinBuiltinUsersSid, windows.WinBuiltinGuestsSid, windows.WinAccountDomainUsersSid}

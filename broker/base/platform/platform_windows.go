@@ -198,7 +198,7 @@ func SyncDir(dir string) error {
 
 // TryLock locks a file until it is closed or the process ends. It returns false if another open file has the lock.
 func TryLock(f *os.File) (locked bool, err error) {
-	farBeyondTheEnd := &windows.Overlapped{OffsetHigh: math.MaxInt32} // nobody else can read a locked byte
+	farBeyondTheEnd := &windows.Overlapped{OffsetHigh: math.MaxInt32} // other processes cannot read a locked byte
 	err = windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK|windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, farBeyondTheEnd)
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
 		return false, nil

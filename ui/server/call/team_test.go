@@ -17,7 +17,7 @@ func TestSourcesAreReviewed(t *testing.T) {
 	reviewed := strings.Fields(`Broker Flow Cluster Operator ReadTrail TrailKeepFor Alarms Post Reports People Provider Mapping Access Registry Audit
 		Controls Ranges Static Metrics Findings Flows TestReceiver ReplayRule DeliverReplay Migration Omitted StoredBetween HeavyQueryLimit LocalMetrics
 		Heap BasePath HTTPSOnly Hosts TraceURL NoChanges Log Version Served Reported Manual Unreached External Unready MissingTopic
-		ApplicationSource Backlog ExternalFull`)
+		ApplicationSource Backlog ExternalFull ExpectDeadLetter`)
 	for field := range reflect.TypeFor[Options]().Fields() {
 		if !slices.Contains(reviewed, field.Name) {
 			t.Errorf("Options.%s is new: if it returns names or contents, wrap it in RestrictToTeam and maskedOptions", field.Name)

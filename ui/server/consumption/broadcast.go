@@ -32,7 +32,7 @@ type broadcaster struct {
 	queues []api.RunningQueue
 }
 
-// NewBroadcastProgress returns the progress of a group. It asks nobody yet.
+// NewBroadcastProgress returns the progress of a group. It does not contact the consumers yet.
 func NewBroadcastProgress(c *call.Call, group string) *BroadcastProgress {
 	return &BroadcastProgress{c: c, group: group}
 }
@@ -99,7 +99,7 @@ func (p *BroadcastProgress) askOne(m *inspect.Member) (b broadcaster, canReport 
 	var response []byte
 	var err error
 	operator, responded := p.c.Operator, make(chan struct{})
-	go func() { // it may outlive the request, until the broker gives up on the client
+	go func() { // it may outlive the request, until the request to the client times out
 		defer close(responded)
 		response, err = operator.RunningInfo(&api.AskRunning{Group: p.group, Client: m.ClientID})
 	}()

@@ -18,7 +18,7 @@ var dotted = regexp.MustCompile("`((?:(?:[a-z][A-Za-z]*(?:\\[\\])?|ID|NAME)\\.)+
 
 // notSettings matches other dotted names: files, a topic attribute, examples of body fields, span attributes, Helm values and
 // the codes of a verdict's outlook.
-var notSettings = regexp.MustCompile(`\.(md|json|gz|conf|ya?ml)$|^(messaging|storage|serviceMonitor|outlook)\.|^(external\.brokerPorts|NAME\.copy|message\.(type|browse)|receipts\.(key|key\.copy|old\.key)|engine\.inventory|ship\.(state|node)|admin\.secret|service\.name|libchdb\.so|card\.number|price\.currency|items\[\]\.sku)$`)
+var notSettings = regexp.MustCompile(`\.(md|json|gz|conf|ya?ml|cmd|exe)$|^(messaging|storage|serviceMonitor|outlook)\.|^(external\.brokerPorts|NAME\.copy|message\.(type|browse)|receipts\.(key|key\.copy|old\.key)|engine\.inventory|ship\.(state|node)|admin\.secret|service\.name|libchdb\.so|card\.number|price\.currency|items\[\]\.sku)$`)
 
 // The docs name only settings that exist, and docs/configuration.md names all of them.
 func TestSettingsInTheDocsExist(t *testing.T) {

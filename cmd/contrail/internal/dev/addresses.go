@@ -29,7 +29,7 @@ func listenOnLoopback(port int) (net.Listener, error) {
 
 // freeAddresses returns loopback addresses on which nothing listens at present. With usual, they have the usual ports where possible.
 func freeAddresses(listen listenFunc, usual bool) (a addresses, err error) {
-	// The broker is first, so that the ports that are handed out next lie above its VIP port.
+	// The broker is first, so that the ports that are handed out next are above its VIP port.
 	// The console avoids its usual port, 8080, which the developer's own application most likely needs.
 	for _, want := range []struct {
 		addr *string

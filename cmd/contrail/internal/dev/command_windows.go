@@ -153,7 +153,7 @@ func newJob() (job, error) {
 	return job{handle}, nil
 }
 
-// resumeProcess stands in for ResumeThread, because package exec closes the handle of the first thread.
+// resumeProcess replaces ResumeThread, because package exec closes the handle of the first thread.
 var resumeProcess = windows.NewLazySystemDLL("ntdll.dll").NewProc("NtResumeProcess")
 
 // adopt adds a suspended process to the job, and lets it run.

@@ -1,6 +1,6 @@
 // Package dev runs a temporary node for development and tests. It is the ordinary node with other settings, in this process.
 //
-// The report after a command does not depend on the trail, which may lag, be full or be off. A witness is told of each message
+// The report after a command does not depend on the trail, which may lag, be full or be off. A witness is notified of each message
 // that the broker stores, delivers or rejects during the run, before the client is. The broker's goroutines call it, and a mutex
 // guards it. Only the errors of dead letters come from the trail.
 package dev

@@ -21,7 +21,7 @@ type brokerState interface {
 	Read(brokerGroup, topic string, queue int32, from int64, limit int) ([]message.View, error)
 }
 
-// maxNamedGroups limits the groups whose reasons a row gives.
+// maxNamedGroups limits the groups whose reasons a row lists.
 const maxNamedGroups = 4
 
 // unreceived lists the messages that were due, and that the broker has handed to no consumer group.

@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// A Witness is told what a single node does with messages, as it happens. Its methods are called concurrently. They must not block,
+// A Witness observes how a single node handles each message. Its methods are called concurrently. They must not block,
 // or keep a slice or a pointer that they are given.
 type Witness interface {
 	Stored(message.View)
