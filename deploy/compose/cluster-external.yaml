@@ -21,7 +21,7 @@ services:
   node2: *node
   node3: *node
   haproxy:
-    image: haproxy:lts
+    image: haproxy:3.2.21
     restart: unless-stopped
     ports: ["9877-9880:9877-9880"]
     networks: {default: {ipv4_address: "${SUBNET:-172.30.77}.10"}}
@@ -62,4 +62,7 @@ configs:
       scrape_configs:
         - job_name: contrail
           basic_auth: {username: admin, password_file: /run/secrets/admin}
-          static_configs: [{targets: ["node1:8080", "node2:8080", "node3:8080"]}]
+          static_configs: # links in alerts and dashboards lead to the published ports
+            - {targets: ["node1:8080"], labels: {contrail_console: "http://localhost:8080"}}
+            - {targets: ["node2:8080"], labels: {contrail_console: "http://localhost:8081"}}
+            - {targets: ["node3:8080"], labels: {contrail_console: "http://localhost:8082"}}

@@ -28,16 +28,18 @@ services:
     ports: ["127.0.0.1:8082:8080"]
     volumes: ["node3:/var/lib/contrail"]
   prometheus:
-    image: prom/prometheus
+    image: prom/prometheus:v3.13.2
+    command: [--config.file=/etc/prometheus/prometheus.yml, --storage.tsdb.path=/prometheus, "--web.external-url=http://localhost:9090"]
     ports: ["127.0.0.1:9090:9090"]
     configs: [{source: prometheus, target: /etc/prometheus/prometheus.yml}]
     volumes: ["../../alerts/prometheus/contrail.rules.yaml:/etc/prometheus/contrail.rules.yaml:ro", "prometheus:/prometheus"]
   alertmanager:
-    image: prom/alertmanager
+    image: prom/alertmanager:v0.33.1
+    command: [--config.file=/etc/alertmanager/alertmanager.yml, --storage.path=/alertmanager, "--web.external-url=http://localhost:9093"]
     ports: ["127.0.0.1:9093:9093"]
     volumes: ["../prometheus/alertmanager.yaml:/etc/alertmanager/alertmanager.yml:ro"]
   grafana:
-    image: grafana/grafana
+    image: grafana/grafana:13.1.3
     ports: ["127.0.0.1:3000:3000"]
     configs: [{source: datasource, target: /etc/grafana/provisioning/datasources/prometheus.yaml}]
     volumes: ["../grafana/provisioning/dashboards:/etc/grafana/provisioning/dashboards:ro", "../../dashboards:/var/lib/grafana/dashboards/contrail:ro"]
@@ -46,6 +48,7 @@ configs:
     content: |
       dir: /var/lib/contrail
       console: {listen: "0.0.0.0:8080"}
+      alerts: {pageURL: "http://localhost:8080"}
       replication:
         id: 1 # overridden by each node's --id
         key: ${CONTRAIL_KEY:?set it to the cluster key, which you can generate with openssl rand -hex 32}
@@ -60,7 +63,10 @@ configs:
       alerting: {alertmanagers: [{static_configs: [{targets: ["alertmanager:9093"]}]}]}
       scrape_configs:
         - job_name: contrail
-          static_configs: [{targets: ["node1:8080", "node2:8080", "node3:8080"]}]
+          static_configs: # links in alerts and dashboards lead to the published ports
+            - {targets: ["node1:8080"], labels: {contrail_console: "http://localhost:8080"}}
+            - {targets: ["node2:8080"], labels: {contrail_console: "http://localhost:8081"}}
+            - {targets: ["node3:8080"], labels: {contrail_console: "http://localhost:8082"}}
   datasource:
     content: |
       apiVersion: 1

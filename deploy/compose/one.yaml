@@ -29,5 +29,6 @@ configs:
       grpc: {listen: "0.0.0.0:8081"}
       external: {listen: "0.0.0.0:9877", advertise: "localhost:10911"}
       console: {listen: "0.0.0.0:8080", hosts: [contrail]}
+      alerts: {pageURL: "http://localhost:8080"}
 volumes:
   data:
