@@ -1,5 +1,7 @@
 package dashboards
 
+import "github.com/contrailmq/contrail/alerts/rules"
+
 // Board is one dashboard.
 type Board struct {
 	File, UID, Title, About string
@@ -26,6 +28,13 @@ type Panel struct {
 // Query is a PromQL expression and its legend format.
 type Query struct{ Expr, Legend string }
 
+// selectedReleases matches the Helm releases that the user has selected. By default it also matches series without
+// these labels.
+const selectedReleases = `namespace=~"$namespace",service=~"$service"`
+
+// PromQL returns the query that Grafana runs, which reads the selected releases and keeps them apart.
+func (q Query) PromQL() string { return rules.Restrict(rules.PerRelease(q.Expr), selectedReleases) }
+
 // Var is a dashboard variable that takes the values of a label.
 type Var struct {
 	Name, Title string
@@ -35,11 +44,15 @@ type Var struct {
 
 // Dashboard variables.
 var (
-	clusters = Var{"cluster", "Cluster", `contrail_leader`, "cluster"}
-	nodes    = Var{"node", "Node", `contrail_leader{cluster=~"$cluster"}`, "node_id"}
-	topics   = Var{"topic", "Topic", `rocketmq_messages_in_total{cluster=~"$cluster",is_system="false",topic!~"%.*"}`,
+	// These two read up, so that they also offer a release whose nodes are all down.
+	namespaces = Var{"namespace", "Namespace", `up{job="contrail"}`, "namespace"}
+	releases   = Var{"service", "Release", `up{job="contrail",namespace=~"$namespace"}`, "service"}
+
+	clusters = Var{"cluster", "Cluster", `contrail_leader{` + selectedReleases + `}`, "cluster"}
+	nodes    = Var{"node", "Node", `contrail_leader{` + selectedReleases + `,cluster=~"$cluster"}`, "node_id"}
+	topics   = Var{"topic", "Topic", `rocketmq_messages_in_total{` + selectedReleases + `,cluster=~"$cluster",is_system="false",topic!~"%.*"}`,
 		"topic"}
-	groups = Var{"group", "Consumer group", `contrail_group_members{cluster=~"$cluster"}`, "consumer_group"}
+	groups = Var{"group", "Consumer group", `contrail_group_members{` + selectedReleases + `,cluster=~"$cluster"}`, "consumer_group"}
 )
 
 // All returns all dashboards.

@@ -3,7 +3,8 @@ package dashboards
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/grafana/grafana-foundation-sdk/go/cog"
 	"github.com/grafana/grafana-foundation-sdk/go/common"
@@ -32,20 +33,15 @@ func (b *Board) JSON() ([]byte, error) {
 	d := dashboard.NewDashboardBuilder(b.Title).Uid(b.UID).Description(b.About).Tags([]string{tag}).Readonly().
 		Time("now-3h", "now").Refresh("30s").Timezone("browser").Tooltip(dashboard.DashboardCursorSyncCrosshair).
 		WithVariable(dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus")).
-		Link(dashboard.NewDashboardLinkBuilder("Contrail").Type(dashboard.DashboardLinkTypeDashboards).Tags(
-			[]string{tag}).IncludeVars(true).KeepTime(true)).
-		Link(dashboard.NewDashboardLinkBuilder("Runbook").Type(dashboard.DashboardLinkTypeLink).Icon("doc").
-			Url(link(rules.RunbookPath)).TargetBlank(true)).
-		Annotation(dashboard.NewAnnotationQueryBuilder().Name("Alerts").Datasource(source).Enable(true).IconColor(
-			"red").Step("60s").
-			Expr(`ALERTS{alertname=~"Contrail.*",alertstate="firing",severity!="warning"}`).TitleFormat(
-			"{{alertname}}").TextFormat("{{consumer_group}} {{topic}} {{node_id}} {{broker_group}}"))
+		Link(visibleLink{dashboard.NewDashboardLinkBuilder("Contrail").Type(dashboard.DashboardLinkTypeDashboards).
+			Tags([]string{tag}).IncludeVars(true).KeepTime(true)}).
+		Link(consoleLink("Console", "/")).
+		Link(consoleLink("Runbook", rules.RunbookPath)).
+		Annotation(alertAnnotation{})
 	for _, v := range b.Vars {
 		d.WithVariable(v.variable())
 	}
-	d.WithVariable(dashboard.NewQueryVariableBuilder("console").Hide(dashboard.VariableHideHideVariable).Datasource(
-		source).
-		Query(labelValues("contrail_build_info", "instance")).Refresh(dashboard.VariableRefreshOnDashboardLoad))
+	d.WithVariable(consoleVariable())
 	id := uint32(0)
 	for _, r := range b.Rows {
 		id++
@@ -74,9 +70,8 @@ func (r *Row) numberWidth() uint32 {
 	return gridWidth / max(n, 1)
 }
 
-func labelValues(series, label string) dashboard.StringOrMap {
-	return dashboard.StringOrMap{Map: map[string]any{"query": "label_values(" + series + ", " + label + ")",
-		"refId": "PrometheusVariableQueryEditor-VariableQuery"}}
+func variableQuery(query string) dashboard.StringOrMap {
+	return dashboard.StringOrMap{String: &query}
 }
 
 // variable builds a multi-value variable that defaults to All.
@@ -84,8 +79,8 @@ func (v *Var) variable() cog.Builder[dashboard.VariableModel] {
 	all := dashboard.VariableOption{Selected: new(true),
 		Text:  dashboard.StringOrArrayOfString{ArrayOfString: []string{"All"}},
 		Value: dashboard.StringOrArrayOfString{ArrayOfString: []string{"$__all"}}}
-	return dashboard.NewQueryVariableBuilder(v.Name).Label(v.Title).Datasource(source).Query(labelValues(v.Series,
-		v.Label)).Refresh(dashboard.VariableRefreshOnTimeRangeChanged).
+	return dashboard.NewQueryVariableBuilder(v.Name).Label(v.Title).Datasource(source).
+		Query(variableQuery("label_values(" + v.Series + ", " + v.Label + ")")).Refresh(dashboard.VariableRefreshOnTimeRangeChanged).
 		Sort(dashboard.VariableSortAlphabeticalAsc).Multi(true).IncludeAll(true).AllValue(".*").Current(all)
 }
 
@@ -105,8 +100,7 @@ func (p *Panel) panel(id, numberWidth uint32) cog.Builder[dashboard.Panel] {
 			common.NewGraphThresholdsStyleConfigBuilder().Mode(common.GraphThresholdsStyleModeDashed))
 	}
 	if p.Page != "" {
-		b.DataLinks([]cog.Builder[dashboard.DashboardLink]{dashboard.NewDashboardLinkBuilder("Open in the console").
-			Type(dashboard.DashboardLinkTypeLink).Url(link(p.Page)).TargetBlank(true)})
+		b.DataLinks([]cog.Builder[dashboard.DashboardLink]{consoleLink("Open in "+consoleURL, p.Page)})
 	}
 	for i, q := range p.Queries {
 		b.WithTarget(query(i, q).Range())
@@ -116,7 +110,7 @@ func (p *Panel) panel(id, numberWidth uint32) cog.Builder[dashboard.Panel] {
 
 func (p *Panel) number(id, width uint32) cog.Builder[dashboard.Panel] {
 	b := stat.NewPanelBuilder().Id(id).Title(p.Title).Description(p.About).Datasource(source).Unit(p.Unit).Span(width).
-		Height(numberHeight).
+		Height(numberHeight).Orientation(common.VizOrientationAuto).
 		ColorMode(common.BigValueColorModeValue).GraphMode(common.BigValueGraphModeArea).ReduceOptions(
 		common.NewReduceDataOptionsBuilder().Calcs([]string{"lastNotNull"}))
 	b.Thresholds(p.thresholds())
@@ -135,14 +129,31 @@ func (p *Panel) thresholds() cog.Builder[dashboard.ThresholdsConfig] {
 }
 
 func query(i int, q Query) *prometheus.DataqueryBuilder {
-	return prometheus.NewDataqueryBuilder().RefId(string(rune('A' +
-		i))).Datasource(source).Expr(q.Expr).LegendFormat(q.Legend)
+	legend := q.Legend
+	if legend != "" {
+		legend += " {{namespace}} {{service}}" // in a legend, a label that does not exist is empty
+	}
+	return prometheus.NewDataqueryBuilder().RefId(string(rune('A' + i))).Datasource(source).Expr(q.PromQL()).LegendFormat(legend)
 }
 
-var placeholder = regexp.MustCompile(`\{(\w+)\}`)
+// alertAnnotation builds the annotation that marks firing alerts on all graphs.
+type alertAnnotation struct{}
 
-// link converts a console path to the URL template of a Grafana data link. Grafana replaces each {label} with that
-// label's value in the series that the user clicked.
-func link(page string) string {
-	return "http://${console}" + placeholder.ReplaceAllString(page, "$${__field.labels.$1:percentencode}")
+// Build lists an alert's subject as tags, because in a title or text Grafana prints the name of a label that the alert lacks.
+func (alertAnnotation) Build() (dashboard.AnnotationQuery, error) {
+	a, err := dashboard.NewAnnotationQueryBuilder().Name("Alerts").Datasource(source).Enable(true).IconColor("red").Step("60s").
+		Expr(Query{Expr: firingAlerts}.PromQL()).TitleFormat("{{alertname}}").TextFormat("{{severity}}").
+		TagKeys(strings.Join(subjectLabels(), ",")).Build()
+	a.Placement = nil // see visibleLink
+	return a, err
+}
+
+// subjectLabels returns the labels that identify the subject of any alert.
+func subjectLabels() []string {
+	labels := []string{"namespace", "service", "cluster"}
+	for _, r := range rules.All() {
+		labels = append(labels, r.Where...)
+	}
+	slices.Sort(labels)
+	return slices.Compact(labels)
 }

@@ -3,7 +3,7 @@ package dashboards
 var clusterBoard = Board{
 	File: "cluster.json", UID: "contrail-cluster", Title: "Contrail / Cluster and storage",
 	About: "Leadership, replication, disks, connections and processes.",
-	Vars:  []Var{clusters, nodes},
+	Vars:  []Var{namespaces, releases, clusters, nodes},
 	Rows: []Row{
 		{"Broker groups", []Panel{
 			{Title: "Broker groups led, by node",

@@ -5,7 +5,7 @@ const groupSelector = `cluster=~"$cluster",consumer_group=~"$group"`
 var groupBoard = Board{
 	File: "groups.json", UID: "contrail-groups", Title: "Contrail / Consumer groups",
 	About: "Whether consumer groups are keeping up, and what is slowing them down.",
-	Vars:  []Var{clusters, groups},
+	Vars:  []Var{namespaces, releases, clusters, groups},
 	Rows: []Row{
 		{"Progress", []Panel{
 			{Title: "Backlog",

@@ -4,18 +4,21 @@ import "github.com/contrailmq/contrail/alerts/rules"
 
 const nodeSelector = `cluster=~"$cluster",node_id=~"$node"`
 
+// firingAlerts includes the alerts without a cluster label, which are about Prometheus's targets.
+const firingAlerts = `ALERTS{alertname=~"Contrail.*",alertstate="firing",severity!="warning",cluster=~"$cluster|"}`
+
 var overview = Board{
 	File: "overview.json", UID: "contrail-overview", Title: "Contrail / Overview",
 	About: "Cluster health at a glance. Red numbers need attention.",
-	Vars:  []Var{clusters},
+	Vars:  []Var{namespaces, releases, clusters},
 	Rows: []Row{
 		{"Health", []Panel{
 			{Title: "Firing alerts", About: "Normally 0. Warnings are not counted.", Unit: "none", Number: true,
 				Bad:     1,
-				Queries: one(`count(ALERTS{alertname=~"Contrail.*",alertstate="firing",severity!="warning"}) or vector(0)`, "")},
+				Queries: one(`count(`+firingAlerts+`) or vector(0)`, "")},
 			{Title: "Nodes down", About: "Normally 0. A three-node cluster tolerates the loss of one.",
 				Unit: "none", Number: true, Bad: 1,
-				Queries: one(`count(up{job="contrail"} == 0) or vector(0)`, "")},
+				Queries: one(`count(`+rules.NodesUp+` == 0) or vector(0)`, "")},
 			{Title: "Broker groups without a leader", About: "Normally 0. A broker group without a leader cannot store messages.",
 				Unit: "none", Number: true, Bad: 1,
 				Queries: one(`count(max by (cluster, broker_group) (contrail_broker_group_has_leader{cluster=~"$cluster"}) == 0) or vector(0)`, "")},

@@ -5,7 +5,7 @@ const topicSelector = `cluster=~"$cluster",topic=~"$topic"`
 var topicBoard = Board{
 	File: "topics.json", UID: "contrail-topics", Title: "Contrail / Topics",
 	About: "Incoming traffic and consumption, by topic.",
-	Vars:  []Var{clusters, topics},
+	Vars:  []Var{namespaces, releases, clusters, topics},
 	Rows: []Row{
 		{"Incoming", []Panel{
 			{Title: "Message rate",

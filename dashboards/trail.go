@@ -3,7 +3,7 @@ package dashboards
 var trailBoard = Board{
 	File: "trail.json", UID: "contrail-trail", Title: "Contrail / Trail",
 	About: "Whether the trail is current and complete. Trail problems do not affect message delivery.",
-	Vars:  []Var{clusters, nodes},
+	Vars:  []Var{namespaces, releases, clusters, nodes},
 	Rows: []Row{
 		{"Freshness and completeness", []Panel{
 			{Title: "Trail lag",

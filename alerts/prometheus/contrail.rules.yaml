@@ -6,79 +6,79 @@ groups:
       - record: cluster:contrail_send_errors:ratio_rate5m
         expr: |-
           (
-            sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[5m]))
-            or 0 * sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m]))
+            sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[5m]))
+            or 0 * sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m]))
           )
-          / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m])) > 0)
+          / (sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m])) > 0)
       - record: cluster:contrail_send_errors:ratio_rate30m
         expr: |-
           (
-            sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[30m]))
-            or 0 * sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[30m]))
+            sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[30m]))
+            or 0 * sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[30m]))
           )
-          / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[30m])) > 0)
+          / (sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[30m])) > 0)
       - record: cluster:contrail_send_errors:ratio_rate1h
         expr: |-
           (
-            sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[1h]))
-            or 0 * sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[1h]))
+            sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[1h]))
+            or 0 * sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[1h]))
           )
-          / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[1h])) > 0)
+          / (sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[1h])) > 0)
       - record: cluster:contrail_send_errors:ratio_rate2h
         expr: |-
           (
-            sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[2h]))
-            or 0 * sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[2h]))
+            sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[2h]))
+            or 0 * sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[2h]))
           )
-          / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[2h])) > 0)
+          / (sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[2h])) > 0)
       - record: cluster:contrail_send_errors:ratio_rate6h
         expr: |-
           (
-            sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[6h]))
-            or 0 * sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[6h]))
+            sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[6h]))
+            or 0 * sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[6h]))
           )
-          / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[6h])) > 0)
+          / (sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[6h])) > 0)
       - record: cluster:contrail_send_errors:ratio_rate1d
         expr: |-
           (
-            sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[1d]))
-            or 0 * sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[1d]))
+            sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[1d]))
+            or 0 * sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[1d]))
           )
-          / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[1d])) > 0)
+          / (sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[1d])) > 0)
       - record: cluster:contrail_send_errors:ratio_rate3d
         expr: |-
           (
-            sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[3d]))
-            or 0 * sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[3d]))
+            sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*",response_code=~"system_error|system_busy|flush_disk_timeout|slave_not_available|flush_slave_timeout|service_not_available|flow_control|too_many_requests|internal_.*|ha_not_available|proxy_timeout|.*_persistence_timeout"}[3d]))
+            or 0 * sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[3d]))
           )
-          / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[3d])) > 0)
+          / (sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[3d])) > 0)
       - record: cluster:contrail_sends_slow:ratio_rate5m
         expr: |-
-          1 - sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_bucket{request_code=~"send_.*",le=~"100(\\.0)?"}[5m]))
-            / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m])) > 0)
+          1 - sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_bucket{request_code=~"send_.*",le=~"100(\\.0)?"}[5m]))
+            / (sum by (cluster, namespace, service) (rate(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m])) > 0)
   - name: contrail
     rules:
       - alert: ContrailUnreadDeleted
         expr: |-
-          sum by (cluster, consumer_group) (increase(contrail_group_deleted_unread_total[15m])) > 0
-          unless on (cluster, consumer_group)
+          sum by (cluster, namespace, service, consumer_group) (increase(contrail_group_deleted_unread_total[15m])) > 0
+          unless on (cluster, namespace, service, consumer_group)
           contrail_group_unused == 1
         labels:
           alarm: unread-deleted
           severity: critical
         annotations:
           description: Retention deleted these messages before the group consumed them. They are lost to the group. Find the queues and offsets in the events on the Traffic page, and have the producer send the messages again.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#unread-deleted'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#unread-deleted'
           summary: 'Messages that retention deleted before {{ $labels.consumer_group }} acknowledged them: {{ printf "%.0f" $value }} (threshold 0 in 15m)'
       - alert: ContrailUnreadDeletedSoon
         expr: |-
-          min by (cluster, consumer_group) (contrail_group_deletion_seconds) < 14400
-          and on (cluster, consumer_group)
-          min by (cluster, consumer_group) (contrail_group_deletion_seconds) < 1 * max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000
-          and on (cluster, consumer_group)
-          min by (cluster, consumer_group) (contrail_group_deletion_seconds) > 15
-          unless on (cluster, consumer_group)
+          min by (cluster, namespace, service, consumer_group) (contrail_group_deletion_seconds) < 14400
+          and on (cluster, namespace, service, consumer_group)
+          min by (cluster, namespace, service, consumer_group) (contrail_group_deletion_seconds) < 1 * max by (cluster, namespace, service, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000
+          and on (cluster, namespace, service, consumer_group)
+          min by (cluster, namespace, service, consumer_group) (contrail_group_deletion_seconds) > 15
+          unless on (cluster, namespace, service, consumer_group)
           contrail_group_unused == 1
         for: 2m
         labels:
@@ -86,16 +86,16 @@ groups:
           severity: critical
         annotations:
           description: The group is so far behind that its oldest unread message has used more than half of its retention time. If the group cannot catch up in time, extend the retention with contrail topic set --keep-for or contrail cluster retention. Then find out why it is behind.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#unread-deleted-soon'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#unread-deleted-soon'
           summary: Messages that {{ $labels.consumer_group }} has not acknowledged will be deleted in {{ $value | humanizeDuration }} (threshold 4h)
       - alert: ContrailGroupOffline
         expr: |-
-          (sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"}) - sum by (cluster, consumer_group) (contrail_group_paused_messages)
-            or sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"})) > 0
-          and on (cluster, consumer_group)
-          max by (cluster, consumer_group) (contrail_group_members) == 0
-          unless on (cluster, consumer_group)
+          (sum by (cluster, namespace, service, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"}) - sum by (cluster, namespace, service, consumer_group) (contrail_group_paused_messages)
+            or sum by (cluster, namespace, service, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"})) > 0
+          and on (cluster, namespace, service, consumer_group)
+          max by (cluster, namespace, service, consumer_group) (contrail_group_members) == 0
+          unless on (cluster, namespace, service, consumer_group)
           contrail_group_unused == 1
         for: 2m
         labels:
@@ -103,47 +103,47 @@ groups:
           severity: critical
         annotations:
           description: All consumers of the group have stopped or cannot reach the brokers. Start the consumers, or check their logs for why they cannot connect.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#group-offline'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#group-offline'
           summary: 'No consumer of {{ $labels.consumer_group }} is connected; backlog: {{ printf "%.0f" $value }} (threshold 0)'
       - alert: ContrailGroupStalled
         expr: |-
-          (sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"}) - sum by (cluster, consumer_group) (contrail_group_paused_messages)
-            or sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"})) > 0
-          and on (cluster, consumer_group)
-          min by (cluster, consumer_group) (contrail_group_idle_seconds) > 300
-          and on (cluster, consumer_group)
-          (max by (cluster, consumer_group) (contrail_group_unpaused_age_seconds)
-            or max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000) > 300
+          (sum by (cluster, namespace, service, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"}) - sum by (cluster, namespace, service, consumer_group) (contrail_group_paused_messages)
+            or sum by (cluster, namespace, service, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"})) > 0
+          and on (cluster, namespace, service, consumer_group)
+          min by (cluster, namespace, service, consumer_group) (contrail_group_idle_seconds) > 300
+          and on (cluster, namespace, service, consumer_group)
+          (max by (cluster, namespace, service, consumer_group) (contrail_group_unpaused_age_seconds)
+            or max by (cluster, namespace, service, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000) > 300
         for: 5m
         labels:
           alarm: group-stalled
           severity: critical
         annotations:
           description: The consumers are stuck on their current messages, never acknowledge them, or take more than ten minutes per message. Get a consumer's stack traces on the Clients page to see where it is stuck.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#group-stalled'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#group-stalled'
           summary: 'The consumers of {{ $labels.consumer_group }} are connected but have acknowledged nothing for 5m; backlog: {{ printf "%.0f" $value }} (threshold 0)'
       - alert: ContrailGroupLate
         expr: |-
-          (max by (cluster, consumer_group) (contrail_group_unpaused_age_seconds)
-            or max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000) > 300
-          and on (cluster, consumer_group)
-          max by (cluster, consumer_group) (contrail_group_members) > 0
+          (max by (cluster, namespace, service, consumer_group) (contrail_group_unpaused_age_seconds)
+            or max by (cluster, namespace, service, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000) > 300
+          and on (cluster, namespace, service, consumer_group)
+          max by (cluster, namespace, service, consumer_group) (contrail_group_members) > 0
         for: 3m
         labels:
           alarm: group-late
           severity: major
         annotations:
           description: The consumers are slower than the producers, or one message is blocking a queue. Check on the group's page whether one queue is behind or all are.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#group-late'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#group-late'
           summary: The oldest message that {{ $labels.consumer_group }} has not acknowledged is {{ $value | humanizeDuration }} old (threshold 5m)
       - alert: ContrailGroupFallsBehind
         expr: |-
-          (deriv(sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"})[30m:1m]) and on (cluster, consumer_group) rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"} offset 450s
-            unless on (cluster, consumer_group) max_over_time(contrail_group_paused_messages[30m])) > 1
-          unless on (cluster, consumer_group)
+          (deriv(sum by (cluster, namespace, service, consumer_group) (rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"})[30m:1m]) and on (cluster, namespace, service, consumer_group) rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"} offset 450s
+            unless on (cluster, namespace, service, consumer_group) max_over_time(contrail_group_paused_messages[30m])) > 1
+          unless on (cluster, namespace, service, consumer_group)
           contrail_group_unused == 1
         for: 10m
         labels:
@@ -151,159 +151,159 @@ groups:
           severity: warning
         annotations:
           description: Messages arrive faster than the group consumes them. Look up the cause on the group's page. Add consumers only if arrivals rose, processing did not slow down, and there are more queues than consumers.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#group-falls-behind'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#group-falls-behind'
           summary: The backlog of {{ $labels.consumer_group }} grew by {{ $value | humanize }} messages per second in the last 30m (threshold 1)
       - alert: ContrailOrderedQueueBlocked
-        expr: max by (cluster, consumer_group, topic) (contrail_group_blocked_seconds) > 60
+        expr: max by (cluster, namespace, service, consumer_group, topic) (contrail_group_blocked_seconds) > 60
         for: 1m
         labels:
           alarm: ordered-queue-blocked
           severity: critical
         annotations:
           description: One message is not being consumed, and all later messages in its queue or message group are waiting. The group's page shows the message, the client that holds it, and how many messages are waiting.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#ordered-queue-blocked'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#ordered-queue-blocked'
           summary: A queue of {{ $labels.topic }} has been blocked for {{ $labels.consumer_group }} for {{ $value | humanizeDuration }} (threshold 1m)
       - alert: ContrailSubscriptionsDiffer
-        expr: 1 - min by (cluster, consumer_group) (contrail_group_subscriptions_consistent) > 0
+        expr: 1 - min by (cluster, namespace, service, consumer_group) (contrail_group_subscriptions_consistent) > 0
         for: 5m
         labels:
           alarm: subscriptions-differ
           severity: major
         annotations:
           description: Some messages may never reach a consumer that wants them. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#subscriptions-differ'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#subscriptions-differ'
           summary: The consumers of {{ $labels.consumer_group }} have different subscriptions
       - alert: ContrailClientIdShared
-        expr: max by (cluster, consumer_group) (contrail_group_shared_client_ids) > 0
+        expr: max by (cluster, namespace, service, consumer_group) (contrail_group_shared_client_ids) > 0
         for: 2m
         labels:
           alarm: client-id-shared
           severity: major
         annotations:
           description: Unless the consumers broadcast or use pop, both processes take the same queues and consume each of their messages twice. The Clients page lists both with their addresses. Give each process its own instance name.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#client-id-shared'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#client-id-shared'
           summary: 'Client IDs of {{ $labels.consumer_group }} that are used by two processes: {{ printf "%.0f" $value }}'
       - alert: ContrailOrderNotKept
-        expr: max by (cluster, consumer_group) (contrail_group_unordered_topics) > 0
+        expr: max by (cluster, namespace, service, consumer_group) (contrail_group_unordered_topics) > 0
         for: 5m
         labels:
           alarm: order-not-kept
           severity: warning
         annotations:
           description: Messages of one message group may be consumed concurrently or out of order. Remoting push consumers need an orderly listener in their code, and gRPC consumers need an ordered group (group set --ordered). Contrail cannot tell whether pull consumers keep the order.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#order-not-kept'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#order-not-kept'
           summary: 'FIFO topics that {{ $labels.consumer_group }} does not consume in order: {{ printf "%.0f" $value }}'
       - alert: ContrailManyRetries
         expr: |-
-          sum by (cluster, consumer_group) (increase(rocketmq_messages_out_total{is_retry="true"}[10m])) / sum by (cluster, consumer_group) (increase(rocketmq_messages_out_total[10m])) > 0.05
-          and on (cluster, consumer_group)
-          sum by (cluster, consumer_group) (increase(rocketmq_messages_out_total[10m])) >= 20
+          sum by (cluster, namespace, service, consumer_group) (increase(rocketmq_messages_out_total{is_retry="true"}[10m])) / sum by (cluster, namespace, service, consumer_group) (increase(rocketmq_messages_out_total[10m])) > 0.05
+          and on (cluster, namespace, service, consumer_group)
+          sum by (cluster, namespace, service, consumer_group) (increase(rocketmq_messages_out_total[10m])) >= 20
         for: 15m
         labels:
           alarm: many-retries
           severity: warning
         annotations:
           description: Consumers are failing, or exceed the time that they have for a message. Open a message of the group's retry topic. Its timeline shows how often it failed and at which client.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#many-retries'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#many-retries'
           summary: '{{ $value | humanizePercentage }} of the deliveries to {{ $labels.consumer_group }} in the last 10m were retries (threshold 5%)'
       - alert: ContrailDeadLetters
-        expr: sum by (cluster, consumer_group) (increase(contrail_group_dead_letters_total[15m])) > 0
+        expr: sum by (cluster, namespace, service, consumer_group) (increase(contrail_group_dead_letters_total[15m])) > 0
         labels:
           alarm: dead-letters
           severity: major
         annotations:
           description: These messages used all of the group's retries, or a consumer dead-lettered them. They will not be delivered again automatically. Open one to see each attempt. Resend them once the cause is fixed.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#dead-letters'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#dead-letters'
           summary: 'Messages that {{ $labels.consumer_group }} dead-lettered in the last 15m: {{ printf "%.0f" $value }} (threshold 0)'
       - alert: ContrailManyDeadLetters
-        expr: sum by (cluster, consumer_group) (rate(contrail_group_dead_letters_total[5m])) * 60 > 10
+        expr: sum by (cluster, namespace, service, consumer_group) (rate(contrail_group_dead_letters_total[5m])) * 60 > 10
         for: 5m
         labels:
           alarm: many-dead-letters
           severity: critical
         annotations:
           description: Usually a dependency of the consumers is down, or one of their versions cannot read the messages. Check what the dead letters share. If every message is still failing, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#many-dead-letters'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#many-dead-letters'
           summary: '{{ $labels.consumer_group }} dead-lettered {{ $value | humanize }} messages per minute in the last 5m (threshold 10)'
       - alert: ContrailDeadLettersExpire
-        expr: min by (cluster, consumer_group) (contrail_group_dead_letters_deletion_seconds) < 86400
+        expr: min by (cluster, namespace, service, consumer_group) (contrail_group_dead_letters_deletion_seconds) < 86400
         labels:
           alarm: dead-letters-expire
           severity: warning
         annotations:
           description: Retention is about to delete these dead letters. After that they cannot be resent or exported. Resend or export the ones that you still need.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#dead-letters-expire'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#dead-letters-expire'
           summary: The oldest dead letter of {{ $labels.consumer_group }} will be deleted in {{ $value | humanizeDuration }} (threshold 24h)
       - alert: ContrailHalfMessageOld
-        expr: max by (cluster) (contrail_transactions_oldest_age_seconds) > 180
+        expr: max by (cluster, namespace, service) (contrail_transactions_oldest_age_seconds) > 180
         for: 1m
         labels:
           alarm: half-message-old
           severity: major
         annotations:
           description: Its producers are gone or do not respond to transaction checks. The message is not delivered and will eventually be discarded. Find the producer group on the Transactions page. Check that one of its producers runs, and what its transaction checker answers.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/transactions'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#half-message-old'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/transactions'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#half-message-old'
           summary: The oldest half message has waited {{ $value | humanizeDuration }} for its producer's decision (threshold 3m)
       - alert: ContrailTransactionGivenUp
         expr: |-
-          max by (cluster) (contrail_transactions_total{outcome="given_up"})
-            - max by (cluster) (contrail_transactions_total{outcome="given_up"} offset 15m) > 0
+          max by (cluster, namespace, service) (contrail_transactions_total{outcome="given_up"})
+            - max by (cluster, namespace, service) (contrail_transactions_total{outcome="given_up"} offset 15m) > 0
         labels:
           alarm: transaction-given-up
           severity: major
         annotations:
           description: No producer decided these transactions within the allowed number of checks. The messages will not be delivered. Find them on the Transactions page, and check with the producers' owner which ones should have been sent.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/transactions?tab=parked'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#transaction-given-up'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/transactions?tab=parked'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#transaction-given-up'
           summary: 'Half messages discarded in the last 15m: {{ printf "%.0f" $value }} (threshold 0)'
       - alert: ContrailScheduledLate
-        expr: max by (cluster) (contrail_scheduled_late_seconds) > 5
+        expr: max by (cluster, namespace, service) (contrail_scheduled_late_seconds) > 5
         for: 2m
         labels:
           alarm: scheduled-late
           severity: major
         annotations:
           description: More messages are due at once than the broker can store, or its disk is slow. Retries are scheduled messages too. Check how many messages are due and how long log syncs take.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/scheduled'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#scheduled-late'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/scheduled'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#scheduled-late'
           summary: The next scheduled message is {{ $value | humanizeDuration }} overdue (threshold 5s)
       - alert: ContrailSendsFail
         expr: |-
           cluster:contrail_send_errors:ratio_rate5m > 0.005
-          and on (cluster)
-          sum by (cluster) (increase(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m])) >= 100
+          and on (cluster, namespace, service)
+          sum by (cluster, namespace, service) (increase(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m])) >= 100
         for: 3m
         labels:
           alarm: sends-fail
           severity: critical
         annotations:
           description: Brokers are rejecting messages or cannot store them. Errors caused by producers are not counted. Check on the overview that every broker group has a leader and no disk is full.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#sends-fail'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#sends-fail'
           summary: '{{ $value | humanizePercentage }} of all sends in the last 5m failed (threshold 0.5%)'
       - alert: ContrailSendsSlow
         expr: |-
           cluster:contrail_sends_slow:ratio_rate5m > 0.05
-          and on (cluster)
-          sum by (cluster) (increase(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m])) >= 100
+          and on (cluster, namespace, service)
+          sum by (cluster, namespace, service) (increase(rocketmq_rpc_latency_milliseconds_count{request_code=~"send_.*"}[5m])) >= 100
         for: 5m
         labels:
           alarm: sends-slow
           severity: major
         annotations:
           description: Log syncs are slow, or a majority of the replicas respond late. Compare the nodes' sync times. One slow disk out of three matters only where its node is the leader.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#sends-slow'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#sends-slow'
           summary: '{{ $value | humanizePercentage }} of all sends in the last 5m took longer than 100ms (threshold 5%)'
       - alert: ContrailSendObjectiveBurns
         expr: |-
@@ -315,8 +315,8 @@ groups:
           severity: critical
         annotations:
           description: 'Sends are failing too often to meet the objective of 99.9% over 30 days. Look for other firing alerts: a missing leader, a full disk, or a node that is down.'
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#send-objective-burns'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#send-objective-burns'
           summary: '{{ $value | humanizePercentage }} of all sends failed; at this rate the 30-day error budget will be spent within 5 days (objective 99.9%)'
       - alert: ContrailSendObjectiveLeaks
         expr: |-
@@ -328,13 +328,13 @@ groups:
           severity: warning
         annotations:
           description: A few sends fail all the time, or many fail for short periods. Check on the dashboard when sends fail and with which codes.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#send-objective-leaks'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#send-objective-leaks'
           summary: '{{ $value | humanizePercentage }} of all sends failed; at this rate the 30-day error budget will run out early (objective 99.9%)'
       - alert: ContrailTopicQuiet
         expr: |-
-          max by (cluster, topic) (rate(rocketmq_messages_in_total{is_system="false",topic!~"%.*|_other"}[30m]))
-            / (max by (cluster, topic) (rate(rocketmq_messages_in_total{is_system="false",topic!~"%.*|_other"}[30m] offset 1w)) > 1)
+          max by (cluster, namespace, service, topic) (rate(rocketmq_messages_in_total{is_system="false",topic!~"%.*|_other"}[30m]))
+            / (max by (cluster, namespace, service, topic) (rate(rocketmq_messages_in_total{is_system="false",topic!~"%.*|_other"}[30m] offset 1w)) > 1)
             < 0.3
         for: 10m
         labels:
@@ -342,197 +342,199 @@ groups:
           severity: major
         annotations:
           description: Producers are gone or cannot send, or there is less traffic than usual. Check on the Clients page which producers are connected.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/topics/{{ $labels.topic | urlquery }}'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#topic-quiet'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/topics/{{ $labels.topic | urlquery }}'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#topic-quiet'
           summary: '{{ $labels.topic }} is receiving {{ $value | humanizePercentage }} of its traffic at this time last week (threshold 30%)'
       - alert: ContrailClusterDown
-        expr: max by (job) (up{job="contrail"}) == 0
+        expr: max by (job, namespace, service) (pod:contrail_up:max or on (job, namespace, service) up{job="contrail"}) == 0
         for: 1m
         labels:
           alarm: cluster-down
           severity: critical
         annotations:
           description: All nodes are down, or Prometheus cannot reach them and the cluster is unmonitored. Open a node's console. If it responds, the network between it and Prometheus is down.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#cluster-down'
-          summary: No node of job {{ $labels.job }} is responding to Prometheus
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#cluster-down'
+          summary: No node of {{ if and $labels.namespace $labels.service }}{{ $labels.namespace }}/{{ $labels.service }}{{ else }}job {{ $labels.job }}{{ end }} is responding to Prometheus
       - alert: ContrailNodeDown
-        expr: (1 - up{job="contrail"} and on (job) max by (job) (up{job="contrail"}) == 1) > 0
+        expr: |-
+          (1 - (pod:contrail_up:max or on (job, namespace, service) up{job="contrail"})
+            and on (job, namespace, service) max by (job, namespace, service) (pod:contrail_up:max or on (job, namespace, service) up{job="contrail"}) == 1) > 0
         for: 2m
         labels:
           alarm: node-down
           severity: major
         annotations:
           description: Its process exited, its machine is gone, or the network is down. Three nodes tolerate the loss of one; after a second, nothing can be stored. Restart it with its data directory.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#node-down'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#node-down'
           summary: '{{ $labels.instance }} is not responding to Prometheus, while other nodes are'
       - alert: ContrailNodeRestarts
-        expr: max by (cluster, node_id) (changes(contrail_start_time_seconds[1h])) > 2
+        expr: max by (cluster, namespace, service, node_id) (changes(contrail_start_time_seconds[1h])) > 2
         labels:
           alarm: node-restarts
           severity: major
         annotations:
           description: The process is being killed, for example for its memory use, or exits by itself. Read its log from before the last starts, and check the kernel log for an out-of-memory kill.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#node-restarts'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#node-restarts'
           summary: '{{ $labels.node_id }} started {{ $value }} times in the last hour (threshold 2)'
       - alert: ContrailLogFailed
-        expr: max by (cluster, node_id) (contrail_stopped) > 0
+        expr: max by (cluster, namespace, service, node_id) (contrail_stopped) > 0
         labels:
           alarm: log-failed
           severity: critical
         annotations:
           description: A write or fdatasync failed. The process does not retry, because the state of the disk is unknown. Read the reason on the node's overview, repair the disk, verify the log, and restart the node.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#log-failed'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#log-failed'
           summary: '{{ $labels.node_id }} rejects writes because its log failed'
       - alert: ContrailNodeUnfit
-        expr: max by (cluster, node_id) (contrail_unfit) > 0
+        expr: max by (cluster, namespace, service, node_id) (contrail_unfit) > 0
         for: 1m
         labels:
           alarm: node-unfit
           severity: major
         annotations:
           description: The node may turn away clients or fail to store messages. It leads a broker group only if no other node can. Read the cause and its remedy on the cluster page, or in contrail cluster status.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/cluster'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#node-unfit'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/cluster'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#node-unfit'
           summary: '{{ $labels.node_id }} has run out of a resource, or cannot use its disk'
       - alert: ContrailNoLeader
-        expr: 1 - max by (cluster, broker_group) (contrail_broker_group_has_leader) > 0
+        expr: 1 - max by (cluster, namespace, service, broker_group) (contrail_broker_group_has_leader) > 0
         for: 1m
         labels:
           alarm: no-leader
           severity: critical
         annotations:
           description: Fewer than a majority of its replicas can reach each other. Start the nodes that are down.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#no-leader'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#no-leader'
           summary: '{{ $labels.broker_group }} has no leader and cannot store messages'
       - alert: ContrailLeadersChange
-        expr: sum by (cluster, broker_group) (changes(contrail_broker_group_leads[30m])) > 6
+        expr: sum by (cluster, namespace, service, broker_group) (changes(contrail_broker_group_leads[30m])) > 6
         labels:
           alarm: leaders-change
           severity: warning
         annotations:
           description: The leader is too busy or its disk too slow to send heartbeats in time, or the network is losing packets. Each change briefly delays sends. Compare the nodes' sync times and CPU use.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#leaders-change'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#leaders-change'
           summary: Leadership of {{ $labels.broker_group }} was gained or lost {{ $value }} times in 30m (threshold 6)
       - alert: ContrailMemberOutOfSync
-        expr: 1 - min by (cluster, broker_group, member) (contrail_broker_group_member_in_sync) > 0
+        expr: 1 - min by (cluster, namespace, service, broker_group, member) (contrail_broker_group_member_in_sync) > 0
         for: 5m
         labels:
           alarm: member-out-of-sync
           severity: major
         annotations:
           description: Its node is down, catching up after a restart, or too slow. Until it is back, losing another replica may stop the broker group. Check on the overview whether the replica is catching up.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#member-out-of-sync'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#member-out-of-sync'
           summary: Replica {{ $labels.member }} of {{ $labels.broker_group }} is out of sync with its leader
       - alert: ContrailDiskNearlyFull
-        expr: max by (cluster, node_id) (1 - contrail_disk_free_bytes / contrail_disk_size_bytes) > 0.85
+        expr: max by (cluster, namespace, service, node_id) (1 - contrail_disk_free_bytes / contrail_disk_size_bytes) > 0.85
         for: 3m
         labels:
           alarm: disk-nearly-full
           severity: critical
         annotations:
           description: When it is full, the node rejects sends. Stored messages can still be read. Free some space, or shorten the retention with contrail cluster retention.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#disk-nearly-full'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#disk-nearly-full'
           summary: The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full (threshold 85%)
       - alert: ContrailDiskFilling
         expr: |-
-          max by (cluster, node_id) (1 - contrail_disk_free_bytes / contrail_disk_size_bytes) > 0.6
-          and on (cluster, node_id)
-          (min by (cluster, node_id) (predict_linear(contrail_disk_free_bytes[6h], 24 * 3600))
-            and on (cluster, node_id) contrail_disk_free_bytes offset 90m) < 0
+          max by (cluster, namespace, service, node_id) (1 - contrail_disk_free_bytes / contrail_disk_size_bytes) > 0.6
+          and on (cluster, namespace, service, node_id)
+          (min by (cluster, namespace, service, node_id) (predict_linear(contrail_disk_free_bytes[6h], 24 * 3600))
+            and on (cluster, namespace, service, node_id) contrail_disk_free_bytes offset 90m) < 0
         for: 15m
         labels:
           alarm: disk-filling
           severity: major
         annotations:
           description: More is being stored than retention deletes, or something else is filling the disk. Compare the size of the log with the used space, then shorten the retention with contrail cluster retention or give the node more disk space.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#disk-filling'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#disk-filling'
           summary: The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full, and will be full within 24h at the rate of the last 6h
       - alert: ContrailLogStoreDown
-        expr: max by (cluster, node_id) (contrail_log_store_failing) > 0
+        expr: max by (cluster, namespace, service, node_id) (contrail_log_store_failing) > 0
         for: 5m
         labels:
           alarm: log-store-down
           severity: major
         annotations:
           description: Old segments stay on the disk, which fills up. If the store is unreachable, offloaded messages cannot be read either. Read the reason in the alert or the node's log, then fix the store, its credentials or the mount.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#log-store-down'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#log-store-down'
           summary: '{{ $labels.node_id }} cannot write to log.store'
       - alert: ContrailMessagesMissing
-        expr: max by (cluster, node_id) (contrail_log_messages_missing) > 0
+        expr: max by (cluster, namespace, service, node_id) (contrail_log_messages_missing) > 0
         for: 1m
         labels:
           alarm: messages-missing
           severity: critical
         annotations:
           description: A file of messages that outlived their segment is damaged. If no other replica can lead, consumers wait at those messages. In a cluster, the replica repairs itself once all other nodes are up. On a single node, stop it and run contrail log salvage, or restore a backup. After a salvage, contrail cluster status shows how to move a group past a lost message.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#messages-missing'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#messages-missing'
           summary: '{{ $labels.node_id }} cannot read some long-kept messages or dead letters'
       - alert: ContrailDeletedEarly
-        expr: max by (cluster, node_id) (contrail_log_deleted_early) > 0
+        expr: max by (cluster, namespace, service, node_id) (contrail_log_deleted_early) > 0
         labels:
           alarm: deleted-early
           severity: major
         annotations:
           description: The retention times do not fit in the size limit. Consumers that are behind can lose messages, and replays reach less far back. Raise log.keepBytes, or shorten the retention of the largest topics so that it fits.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#deleted-early'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#deleted-early'
           summary: '{{ $labels.node_id }} deleted messages early because log.keepBytes was reached'
       - alert: ContrailClockJumped
-        expr: max by (cluster, node_id) (contrail_clock_jump_seconds) > 10
+        expr: max by (cluster, namespace, service, node_id) (contrail_clock_jump_seconds) > 10
         labels:
           alarm: clock-jumped
           severity: major
         annotations:
           description: A clock that is ahead delivers scheduled messages early. After it is corrected, store times stay ahead until the clock catches up. Check the time synchronization of all nodes.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#clock-jumped'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#clock-jumped'
           summary: The clock of {{ $labels.node_id }} jumped, or differs from its log or the other nodes, by {{ $value | humanizeDuration }}
       - alert: ContrailCertificateExpiring
         expr: |-
-          clamp_min(min by (cluster, node_id, certificate) (contrail_certificate_expiry_timestamp_seconds) - time(), 0) < 1209600
-          and on (cluster, node_id, certificate)
-          clamp_min(min by (cluster, node_id, certificate) (contrail_certificate_expiry_timestamp_seconds) - time(), 0) < 0.25 * max by (cluster, node_id, certificate) (contrail_certificate_lifetime_seconds)
+          clamp_min(min by (cluster, namespace, service, node_id, certificate) (contrail_certificate_expiry_timestamp_seconds) - time(), 0) < 1209600
+          and on (cluster, namespace, service, node_id, certificate)
+          clamp_min(min by (cluster, namespace, service, node_id, certificate) (contrail_certificate_expiry_timestamp_seconds) - time(), 0) < 0.25 * max by (cluster, namespace, service, node_id, certificate) (contrail_certificate_lifetime_seconds)
         for: 5m
         labels:
           alarm: certificate-expiring
           severity: major
         annotations:
           description: After the certificate or its CA expires, clients and nodes that verify it cannot open new connections. Renew the certificate and replace its files. The node loads them without a restart.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#certificate-expiring'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#certificate-expiring'
           summary: The {{ $labels.certificate }} certificate of {{ $labels.node_id }} has {{ $value | humanizeDuration }} of validity left (threshold 336h)
       - alert: ContrailCertificateReloadFailed
-        expr: max by (cluster, node_id, certificate) (contrail_certificate_reload_failing) > 0
+        expr: max by (cluster, namespace, service, node_id, certificate) (contrail_certificate_reload_failing) > 0
         for: 5m
         labels:
           alarm: certificate-reload-failed
           severity: major
         annotations:
           description: The node still uses the previous certificate, but it may fail to start with these files. Read the reason in the alert or the node's log, and fix the files before the node restarts.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#certificate-reload-failed'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#certificate-reload-failed'
           summary: '{{ $labels.node_id }} cannot load the files of its {{ $labels.certificate }} certificate'
       - alert: ContrailLimitNear
-        expr: max by (cluster, node_id, limit) (contrail_limit_used / contrail_limit_max) > 0.8
+        expr: max by (cluster, namespace, service, node_id, limit) (contrail_limit_used / contrail_limit_max) > 0.8
         for: 3m
         labels:
           alarm: limit-near
           severity: major
         annotations:
           description: Requests beyond a limit are rejected. For a budget, delete stored objects of that kind and team. Otherwise check on the Clients page which clients are connected, and how many connections each has.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/clients'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#limit-near'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/clients'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#limit-near'
           summary: '{{ $labels.node_id }} is at {{ $value | humanizePercentage }} of its limit of {{ $labels.limit }} (threshold 80%)'
       - alert: ContrailFilesNearLimit
         expr: process_open_fds{job="contrail"} / process_max_fds{job="contrail"} > 0.8
@@ -542,93 +544,93 @@ groups:
           severity: major
         annotations:
           description: Connections count as files. Shortly before the limit, the node turns away new clients. Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the node.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/clients'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#files-near-limit'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/clients'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#files-near-limit'
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit of open files and connections (threshold 80%)'
       - alert: ContrailClientsRefused
-        expr: sum by (cluster, node_id) (rate(contrail_connections_total{outcome=~"refused|over_budget|stalled"}[5m])) > 0
+        expr: sum by (cluster, namespace, service, node_id) (rate(contrail_connections_total{outcome=~"refused|over_budget|stalled"}[5m])) > 0
         for: 5m
         labels:
           alarm: clients-refused
           severity: warning
         annotations:
           description: Too many clients are connecting, or some send more than they read. Look for the clients' addresses in the node's log.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/clients'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#clients-refused'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/clients'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#clients-refused'
           summary: '{{ $labels.node_id }} closed {{ $value | humanize }} connections per second in the last 5m because a limit was reached or clients did not read responses (threshold 0)'
       - alert: ContrailBackupOld
-        expr: time() - max by (cluster) (contrail_backup_last_success_timestamp_seconds) > 93600
+        expr: time() - max by (cluster, namespace, service) (contrail_backup_last_success_timestamp_seconds) > 93600
         for: 5m
         labels:
           alarm: backup-old
           severity: major
         annotations:
           description: Backups have stopped or are failing. If all nodes lose their disks, everything since the last backup is lost. Make a backup by hand, then find out why the backup job is not running.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#backup-old'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#backup-old'
           summary: The newest backup is {{ $value | humanizeDuration }} old (threshold 26h)
       - alert: ContrailBackupFailed
         expr: |-
-          (max by (cluster) (contrail_backup_last_failure_timestamp_seconds)
-            > bool max by (cluster) (contrail_backup_last_success_timestamp_seconds)) > 0
+          (max by (cluster, namespace, service) (contrail_backup_last_failure_timestamp_seconds)
+            > bool max by (cluster, namespace, service) (contrail_backup_last_success_timestamp_seconds)) > 0
         labels:
           alarm: backup-failed
           severity: warning
         annotations:
           description: The backup destination is full or unreachable, or the backup was interrupted. Read the reason in the alert or the backup's output, then make a backup by hand.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#backup-failed'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#backup-failed'
           summary: The last backup failed; earlier ones are intact
       - alert: ContrailStandbyBehind
-        expr: max by (cluster) (contrail_standby_lag_seconds) > 60
+        expr: max by (cluster, namespace, service) (contrail_standby_lag_seconds) > 60
         for: 1m
         labels:
           alarm: standby-behind
           severity: major
         annotations:
           description: A site or the link between them is down or too slow. A promotion now would leave out the newer messages. Run contrail site status, which names the problem of each node.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/cluster'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#standby-behind'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/cluster'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#standby-behind'
           summary: The standby site is {{ $value | humanizeDuration }} behind (threshold 1m)
       - alert: ContrailTrailDown
-        expr: (max by (cluster, node_id) (contrail_trail_stopped) == 1 or max by (cluster, node_id) (1 - contrail_trail_store_up)) > 0
+        expr: (max by (cluster, namespace, service, node_id) (contrail_trail_stopped) == 1 or max by (cluster, namespace, service, node_id) (1 - contrail_trail_store_up)) > 0
         for: 5m
         labels:
           alarm: trail-down
           severity: warning
         annotations:
           description: Messages are not affected. Unless the cluster's other trail replica is up, the console lacks newer records. Records that expire before they are written are lost for good. The node's overview shows the reason.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#trail-down'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#trail-down'
           summary: The trail of {{ $labels.node_id }} is not being written, because its store is unreachable or shipping stopped
       - alert: ContrailTrailBehind
-        expr: max by (cluster, node_id) (contrail_trail_lag_seconds) > 60
+        expr: max by (cluster, namespace, service, node_id) (contrail_trail_lag_seconds) > 60
         for: 5m
         labels:
           alarm: trail-behind
           severity: warning
         annotations:
           description: The store is slow, down, or still catching up. Messages are not affected, but the console shows an older state. Check on the dashboard whether the lag is growing or shrinking.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#trail-behind'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#trail-behind'
           summary: Records of {{ $labels.node_id }} reach the trail's store {{ $value | humanizeDuration }} late (threshold 1m)
       - alert: ContrailTrailLossy
-        expr: sum by (cluster, node_id) (increase(contrail_trail_rows_not_recorded_total[15m])) > 0
+        expr: sum by (cluster, namespace, service, node_id) (increase(contrail_trail_rows_not_recorded_total[15m])) > 0
         labels:
           alarm: trail-lossy
           severity: warning
         annotations:
           description: Retention or a failure removed records before they were shipped. No message is lost, and results for that time are marked as incomplete. Find out why the trail was behind.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#trail-lossy'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#trail-lossy'
           summary: 'Rows of {{ $labels.node_id }} that will never reach the trail: {{ printf "%.0f" $value }} (threshold 0 in 15m)'
       - alert: ContrailMetricsCut
-        expr: sum by (cluster, node_id) (increase(contrail_metrics_series_dropped_total[15m])) > 0
+        expr: sum by (cluster, namespace, service, node_id) (increase(contrail_metrics_series_dropped_total[15m])) > 0
         labels:
           alarm: metrics-cut
           severity: warning
         annotations:
           description: A metric has more than 50,000 series. Alerts on the dropped series cannot fire. Lower console.metricsTopics and console.metricsGroups, or delete unused topics and consumer groups.
-          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/topics'
-          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#metrics-cut'
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{namespace=%[1]q,service=%[2]q,cluster=%[3]q,node_id=%[4]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/topics'
+          runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#metrics-cut'
           summary: 'Series that {{ $labels.node_id }} dropped from scrapes in the last 15m: {{ printf "%.0f" $value }} (threshold 0)'

@@ -1,14 +1,11 @@
 package prometheus
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"net/url"
 	"strings"
 	"time"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/contrailmq/contrail/alerts/rules"
 )
@@ -97,13 +94,7 @@ func testsOf(some []scenario, interval string) ([]byte, error) {
 		}
 		f.Tests = append(f.Tests, g)
 	}
-	b := bytes.NewBufferString(testHeader)
-	e := yaml.NewEncoder(b)
-	e.SetIndent(2)
-	if err := e.Encode(f); err != nil {
-		return nil, fmt.Errorf("encode the rule tests: %w", err)
-	}
-	return b.Bytes(), e.Close()
+	return encode(testHeader, f)
 }
 
 func (s *scenario) test() (testGroup, error) {

@@ -108,7 +108,8 @@ var (
 	// Unreachable is 1 if a node does not respond while another does. The observer is Prometheus or the meta group's
 	// leader.
 	Unreachable = &Measure{Where: ofInstance, YesNo: true,
-		Query: `(1 - up{job="contrail"} and on (job) max by (job) (up{job="contrail"}) == 1)`}
+		Query: `(1 - ` + NodesUp + `
+  and on (job) max by (job) ` + NodesUp + ` == 1)`}
 	// LogFailed is 1 if a node rejects writes because its log failed.
 	LogFailed = &Measure{Where: ofNode, YesNo: true, Query: `max BY (contrail_stopped)`}
 	// LogStoreFailing is 1 if a node cannot write to the object store.

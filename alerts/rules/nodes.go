@@ -5,9 +5,9 @@ var nodes = []Rule{
 	{
 		ID: "cluster-down", Alert: "ContrailClusterDown", Severity: Critical, Hold: minute,
 		PrometheusOnly: true,
-		Expr:           `max by (job) (up{job="contrail"}) == 0`,
+		Expr:           `max by (job) ` + NodesUp + ` == 0`,
 		Where:          []string{"job"},
-		Summary:        `No node of job {{ $labels.job }} is responding to Prometheus`,
+		Summary:        `No node of {{ if and $labels.namespace $labels.service }}{{ $labels.namespace }}/{{ $labels.service }}{{ else }}job {{ $labels.job }}{{ end }} is responding to Prometheus`,
 		Page:           "/",
 	},
 	{

@@ -41,9 +41,9 @@ func Recordings() []Recording {
 		all := `sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{` + allSends + `}[` + w + `]))`
 		failed := `sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{` + allSends + `,` + serverErrors + `}[` +
 			w + `]))`
-		out = append(out, Recording{ErrorRatio(w), "(\n  " + failed + "\n  or 0 * " + all + "\n)\n/ (" + all + " > 0)"})
+		out = append(out, Recording{ErrorRatio(w), PerRelease("(\n  " + failed + "\n  or 0 * " + all + "\n)\n/ (" + all + " > 0)")})
 	}
 	// Depending on its version, Prometheus stores the bucket bound as 100 or 100.0.
-	return append(out, Recording{SlowRatio, `1 - sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_bucket{` + allSends + `,le=~"100(\\.0)?"}[5m]))
-  / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{` + allSends + `}[5m])) > 0)`})
+	return append(out, Recording{SlowRatio, PerRelease(`1 - sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_bucket{` + allSends + `,le=~"100(\\.0)?"}[5m]))
+  / (sum by (cluster) (rate(rocketmq_rpc_latency_milliseconds_count{` + allSends + `}[5m])) > 0)`)})
 }

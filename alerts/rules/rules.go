@@ -98,6 +98,7 @@ func complete(all []Rule) []Rule {
 		if r.Value != nil {
 			r.Expr, r.Where = r.promQL(), r.Value.Where
 		}
+		r.Expr = PerRelease(r.Expr)
 		r.Summary = strings.ReplaceAll(r.Summary, "LIMIT", r.Limit())
 	}
 	return all

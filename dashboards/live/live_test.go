@@ -78,7 +78,7 @@ console: {listen: %q}
 }
 
 // startMonitoring starts Alertmanager and Prometheus with the shipped configuration, changing only
-// addresses and intervals.
+// addresses, intervals and target labels.
 func (w *fixture) startMonitoring(t *testing.T, dir, alertmanager string) {
 	read := func(name string) string {
 		b, err := os.ReadFile(filepath.Join(root, "deploy/prometheus", name))
@@ -100,7 +100,8 @@ func (w *fixture) startMonitoring(t *testing.T, dir, alertmanager string) {
 	write(t, dir, "contrail.rules.yaml", string(file))
 	config := write(t, dir, "prometheus.yaml", replaced(t, read("prometheus.yaml"),
 		"_interval: 15s", "_interval: 1s", "127.0.0.1:9093", alertmanager,
-		`"10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"`, `"`+w.console+`"`))
+		`"10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"`, `"`+w.console+`"`,
+		`# labels: {contrail_console: "https://contrail.example.com"}`, "labels: {namespace: shop, service: mq}"))
 	start(t, "prometheus", "prometheus", "--config.file", config,
 		"--storage.tsdb.path", filepath.Join(dir, "prometheus"), "--web.listen-address", w.metric)
 	testenv.Await(t, "Prometheus", func() error { _, err := fetch("http://" + w.metric + "/-/ready"); return err })

@@ -35,6 +35,10 @@ var mayMiss = []string{"response_code", "alertname", "alertstate", "severity", "
 // served maps each metric to its labels and their values.
 type served map[string]map[string][]string
 
+// selectAll replaces the dashboards' variables with their defaults.
+var selectAll = strings.NewReplacer("$__rate_interval", "5s", "$cluster", ".*", "$node", ".*", "$topic", ".*", "$group", ".*",
+	"$namespace", ".*", "$service", ".*")
+
 var block = regexp.MustCompile("(?s)```promql\n(.*?)\n```")
 
 // shippedQueries returns every query in the rules, dashboards and runbook, keyed by its location.
@@ -48,16 +52,14 @@ func shippedQueries(t *testing.T) map[string]string {
 			out[r.ID] = r.Expr
 		}
 	}
-	replace := strings.NewReplacer("$__rate_interval", "5s", "$cluster", ".*", "$node", ".*", "$topic", ".*", "$group",
-		".*")
 	for _, b := range dashboards.All() {
 		for _, v := range b.Vars {
-			out[b.Title+", variable "+v.Name] = replace.Replace("count by (" + v.Label + ") (" + v.Series + ")")
+			out[b.Title+", variable "+v.Name] = selectAll.Replace("count by (" + v.Label + ") (" + v.Series + ")")
 		}
 		for _, r := range b.Rows {
 			for _, p := range r.Panels {
 				for i, q := range p.Queries {
-					out[fmt.Sprintf("%s, %s, %d", b.Title, p.Title, i)] = replace.Replace(q.Expr)
+					out[fmt.Sprintf("%s, %s, %d", b.Title, p.Title, i)] = selectAll.Replace(q.PromQL())
 				}
 			}
 		}
@@ -80,7 +82,7 @@ func (w *fixture) testQueries(t *testing.T) {
 		t.Errorf("only %d queries were found", len(all))
 	}
 	for where, q := range all {
-		if _, err := w.promAPI("query", "query", q); err != nil {
+		if err := w.get("query", "query", q, nil); err != nil {
 			t.Errorf("%s: %v\n%s", where, err, q)
 		}
 	}
@@ -91,31 +93,41 @@ func (w *fixture) testQueries(t *testing.T) {
 		}
 		return err
 	})
+	// Without the label contrail_console, the dashboards link to the scraped address.
+	var consoles struct{ Result []sample }
+	err := w.get("query", "query", selectAll.Replace(dashboards.Consoles), &consoles)
+	if got := consoles.Result; err != nil || len(got) != 1 || got[0].Metric["url"] != "http://"+w.console {
+		t.Errorf("the dashboards link to %v, want %s (error: %v)", got, w.console, err)
+	}
 }
 
-func (w *fixture) promAPI(what, name, value string) (json.RawMessage, error) {
+// sample is one series in the result of a query. Its Value is a time and a number in a string.
+type sample struct {
+	Metric map[string]string
+	Value  [2]any
+}
+
+// get calls Prometheus's API with one parameter, and stores the data of the response in out.
+func (w *fixture) get(what, name, value string, out any) error {
 	b, err := fetch("http://" + w.metric + "/api/v1/" + what + "?" + name + "=" + url.QueryEscape(value))
-	var answer struct{ Data json.RawMessage }
-	if err == nil {
-		err = json.Unmarshal(b, &answer)
+	if err != nil {
+		return err
 	}
-	return answer.Data, err
+	return json.Unmarshal(b, &struct{ Data any }{out})
 }
 
 func (w *fixture) served() (served, error) {
-	data, err := w.promAPI("series", "match[]", `{__name__!=""}`)
 	var series []map[string]string
-	if err == nil {
-		err = json.Unmarshal(data, &series)
-	}
+	err := w.get("series", "match[]", `{__name__!=""}`, &series)
 	out := served{}
 	for _, s := range series {
 		out.add(s["__name__"], s)
 	}
+	out[rules.PodUp] = out["up"] // only the Helm chart records it; see TestChart
 	list, failed := os.ReadFile(root + "/broker/observe/metrics/testdata/metrics.txt")
 	for line := range strings.Lines(string(list)) {
 		if f := strings.Fields(line); slices.Contains(rare, f[0]) {
-			labels := map[string]string{"cluster": "DefaultCluster", "node_id": ""}
+			labels := map[string]string{"cluster": "DefaultCluster", "node_id": "", "namespace": "", "service": ""}
 			for _, l := range strings.Split(strings.Join(f[2:], ""), ",") { // some have none
 				labels[l] = ""
 			}

@@ -2,9 +2,6 @@
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
-  # Links in alerts point to a node that is up. If users reach the console at a different address, set it here:
-  # external_labels:
-  #   contrail_console: https://contrail.example.com
 
 rule_files:
   - contrail.rules.yaml
@@ -25,3 +22,5 @@ scrape_configs:
     # tls_config: {ca_file: /etc/prometheus/contrail-ca.crt}
     static_configs:
       - targets: ["10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"] # console.listen of each node
+        # Links in alerts and dashboards lead to a node that is up. If users reach the console at a different address, set it here:
+        # labels: {contrail_console: "https://contrail.example.com"}

@@ -260,6 +260,30 @@ class Chart(unittest.TestCase):
         self.assertEqual(credentials("{serviceMonitor: {enabled: true, basicAuthSecret: scraper}, access: {mode: enforce}}"),
                          {key: {"name": "scraper", "key": key} for key in ("username", "password")})
 
+    def test_the_rules_follow_the_nodes(self):
+        def pods(values):
+            self.deploy("{serviceMonitor: {enabled: true, labels: {release: monitoring}}, prometheusRule: {enabled: true}, %s}" % values)
+            rule = json.loads(self.kubectl("get", "prometheusrule", "mq", "-o", "json"))
+            self.assertEqual(rule["metadata"]["labels"]["release"], "monitoring")
+            return [r["labels"]["pod"] for r in rule["spec"]["groups"][0]["rules"]]
+
+        self.deploy("serviceMonitor: {enabled: true}")  # the API server does not know the kind PrometheusRule yet
+        self.assertRejected("requires serviceMonitor.enabled", self.deploy, "prometheusRule: {enabled: true}")
+        run("kubectl", "create", "-f", "-", stdin=SERVICE_MONITORS.replace("servicemonitor", "prometheusrule").replace("ServiceMonitor", "PrometheusRule"))
+        run("kubectl", "wait", "--for=condition=established", "crd", "--all")
+        self.assertEqual(pods("nodes: 5"), [f"mq-{n}" for n in range(5)])
+        self.assertEqual(pods("nodes: 3, retiredIds: [4, 5]"), ["mq-0", "mq-1", "mq-2"])
+
+    def test_links_lead_to_the_console(self):
+        for values, url in (("config: {}", "http://localhost:8080"),
+                            ("config: {console: {basePath: /mq/}}, tlsSecret: t, tls: {console: enforcing}", "https://localhost:8080/mq"),
+                            ("config: {alerts: {pageURL: 'https://ops.example/mq/'}}", "https://ops.example/mq"),
+                            ("config: {alerts.pageURL: 'https://ops.example'}", "https://ops.example")):
+            config = self.deploy("{serviceMonitor: {enabled: true}, %s}" % values)[0]
+            self.assertEqual((config.get("alerts.pageURL") or config["alerts"]["pageURL"]).rstrip("/"), url)
+            self.assertEqual("ops.example" in config["console"]["hosts"], "ops.example" in url)
+            self.assertEqual(self.objects()["ServiceMonitor", "mq"]["spec"]["endpoints"][0]["relabelings"][0]["replacement"], url)
+
 
 if __name__ == "__main__":
     unittest.main()

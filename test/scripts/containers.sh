@@ -44,7 +44,7 @@ done <<'SETS'
 --set nodes=1 --set spread=preferred
 --set zoneSpread=required,runAsUser=auto,podAnnotations.scrape=true,restore.from=s3://backups/mq,update.keepMajoritySeconds=0
 --set nodeIds={1,4,3} --set retiredIds={2} --set founders={1,2,3} --set trail.engine=false
---set nodes=5 --set tlsSecret=t --set serviceMonitor.enabled=true --set access.mode=enforce --set config.log.keepFor=7d --set storage.className=fast
+--set nodes=5 --set tlsSecret=t --set serviceMonitor.enabled=true,prometheusRule.enabled=true --set access.mode=enforce --set config.log.keepFor=7d --set storage.className=fast
 --set access.mode=enforce,external.enabled=true,external.host=mq.example.com,external.trafficPolicy=Local,external.tls=enforcing,external.applicationsOnly=true
 --set access.mode=enforce,external.enabled=true,external.host=mq.example.com,external.type=NodePort --set external.brokerPorts={broker-a,broker-b,broker-c} --set external.trustedProxies={192.0.2.0/24}
 SETS
@@ -63,15 +63,19 @@ for file in one one-external cluster cluster-external; do
   [[ $file != *-external ]] || files+=(-f "deploy/compose/$file.yaml")
   "$compose" "${files[@]}" config --format json | sed "s|/var/lib/contrail|$work/data|; s|/run/secrets/admin|$work/keys/admin.secret|" > "$work/compose.json"
   python3 - "$work" > "$work/said" <<'PY' || { cat "$work/said"; exit 1; }
-import json, subprocess, sys
+import json, re, subprocess, sys
 c, node = json.load(open(sys.argv[1] + "/compose.json")), sys.argv[1] + "/node.yaml"
 with open(node, "w") as f:
     f.write(c["configs"]["node"]["content"])
 for s in c["services"].values():
     for p in s.get("ports", []): # only the external listener, which has access control, is open to other machines
         assert p.get("host_ip") == "127.0.0.1" or ("secrets" in c and 9877 <= p["target"] <= 9880), p
+    assert s["image"] == "contrail" or re.search(r":v?\d+\.\d+\.\d+$", s["image"]), s["image"]
     if s["image"] == "contrail":
         subprocess.run(["bin/contrail", "config", "check", node], env=s.get("environment", {}), check=True)
+if "prometheus" in c["configs"]: # links lead to the port on which each node's console is published
+    links = dict(re.findall(r'"(node\d):8080".*contrail_console: "(.*)"', c["configs"]["prometheus"]["content"]))
+    assert links == {n: "http://localhost:" + s["ports"][0]["published"] for n, s in c["services"].items() if s["image"] == "contrail"}, links
 PY
 done
 test/scripts/composed.sh

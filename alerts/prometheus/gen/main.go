@@ -1,4 +1,4 @@
-// Command gen writes the Prometheus rule file and its tests to the current directory.
+// Command gen writes the Prometheus rule file, its tests and the Helm chart's rules. Run it in alerts/prometheus.
 package main
 
 import (

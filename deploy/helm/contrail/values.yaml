@@ -108,6 +108,7 @@ trail:
   engine: embedded
 
 # Additional host names and addresses at which users open the console. The Services' own names are always allowed.
+# Links in alerts and dashboards lead to config.alerts.pageURL, whose host is allowed too. Its default suits a port-forward to 8080.
 consoleHosts: []
 # The DNS domain of the Kubernetes cluster, with which the Services' full names end.
 clusterDomain: cluster.local
@@ -130,3 +131,10 @@ serviceMonitor:
   basicAuthSecret: ""
   # If set, Prometheus scrapes with HTTPS. Example: {serverName: mq.example.com, ca: {secret: {name: mq-tls, key: ca.crt}}}
   tlsConfig: {}
+
+# The alert rules for this release, which also notice pods that are deleted or pending. They require serviceMonitor.enabled, and
+# replace contrail.rules.yaml. See docs/monitoring.md.
+prometheusRule:
+  enabled: false
+  # The labels by which Prometheus selects rules. If empty, those of serviceMonitor apply.
+  labels: {}

@@ -152,6 +152,15 @@ brokers:
 {{- if not (or (hasKey $c "grpc.advertise") (hasKey ($c.grpc | default dict) "advertise")) -}}
 {{- $_ := set $c "grpc" (set ($c.grpc | default dict) "advertise" (printf "%s.%s.svc:8081" $name .Release.Namespace)) -}}
 {{- end -}}
+{{- /* Notifications link to alerts.pageURL, so the console must accept its host. The default is the port-forward of NOTES.txt. */ -}}
+{{- with get $c "alerts.pageURL" | default (dig "pageURL" "" ($c.alerts | default dict)) -}}
+{{- $_ := set $c.console "hosts" (append ($c.console.hosts | default list) (urlParse .).host) -}}
+{{- else -}}
+{{- $scheme := eq (get $c "console.tls" | default $c.console.tls | toString) "enforcing" | ternary "https" "http" -}}
+{{- $path := get $c "console.basePath" | default $c.console.basePath | default "" | trimSuffix "/" -}}
+{{- $_ := unset $c "alerts.pageURL" -}}
+{{- $_ := set $c "alerts" (set ($c.alerts | default dict) "pageURL" (printf "%s://localhost:8080%s" $scheme $path)) -}}
+{{- end -}}
 {{- /* Helm parses an unquoted off as false, in keys as well as values, so convert it back. */ -}}
 {{- range $section, $key := dict "access" "mode" "trail" "engine" -}}
 {{- if eq (toString (index $c $section $key)) "false" -}}
@@ -164,6 +173,12 @@ brokers:
 {{- end -}}
 {{- end -}}
 {{- toYaml $c -}}
+{{- end }}
+
+{{/* The URL at which people open the console, without a trailing slash. */}}
+{{- define "contrail.consoleURL" -}}
+{{- $c := include "contrail.config" . | fromYaml -}}
+{{- get $c "alerts.pageURL" | default (dig "pageURL" "" ($c.alerts | default dict)) | trimSuffix "/" -}}
 {{- end }}
 
 {{/* Is not empty if Prometheus must sign in and has no user of its own. Only the admin exists when a cluster is installed. */}}

@@ -71,6 +71,8 @@ spec:
   endpoints:
     - port: console
       interval: 15s
+      relabelings: # for the links in dashboards and alerts
+        - {action: replace, targetLabel: contrail_console, replacement: {{ include "contrail.consoleURL" . | replace "$" "$$" | quote }}}
       {{- if .Values.serviceMonitor.basicAuthSecret }}
       basicAuth:
         username: {name: {{ .Values.serviceMonitor.basicAuthSecret | quote }}, key: username}
