@@ -99,6 +99,7 @@ var limits = []struct {
 	{"Messages and names", []limit{
 		{"Message body, unless `log.maxMessageBytes` is set", "broker/service.MaxMessageDefault", inBytes},
 		{"Properties of a message", "broker/state/message.MaxProperties", inBytes},
+		{"Properties of a retry that a consumer sends itself", "broker/state/message.MaxRetryProperties", inBytes},
 		{"User properties of a gRPC message", "broker/protocol/grpcapi.maxProperties", plain},
 		{"Total size of those user properties", "broker/protocol/grpcapi.maxPropertyBytes", inBytes},
 		{"Delay of a scheduled message, unless `timers.maxDelay` is set", "broker/service.MaxDelayDefault", plain},

@@ -2,6 +2,7 @@ package service
 
 import (
 	"net/netip"
+	"strconv"
 
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -62,7 +63,7 @@ type Result struct {
 	// RecallHandle can be used to cancel a scheduled message. It is empty for other messages and
 	// for delay levels.
 	RecallHandle string
-	// TransactionID is the message's UNIQ_KEY. It aliases the batch's memory and is invalid after Release.
+	// TransactionID is the UNIQ_KEY of the message or of the batch. It aliases the batch's memory and is invalid after Release.
 	TransactionID []byte
 }
 
@@ -111,15 +112,56 @@ const (
 
 // PullResult is the response to a pull.
 type PullResult struct {
-	Code          int
-	Remark        string
-	NextBegin     int64
-	MinOffset     int64
-	MaxOffset     int64
-	SuggestBroker int64
-	WaitedMicros  int64      // time spent in long polling
-	core.Run                 // the messages
-	Tail          vfs.Extent // file extent that holds the end of Body; may be empty
+	Code                       int
+	Remark                     string
+	NextBegin                  int64
+	MinOffset                  int64
+	MaxOffset                  int64
+	SuggestBroker              int64
+	TopicSysFlag, GroupSysFlag int32
+	Forbidden                  Forbidden  // with CodeNoPermission
+	WaitedMicros               int64      // time spent in long polling
+	core.Run                              // the messages
+	Tail                       vfs.Extent // file extent that holds the end of Body; may be empty
+}
+
+// HasOffsets reports whether the pull has reached its queue, so that the offsets and flags are set.
+func (r *PullResult) HasOffsets() bool {
+	switch r.Code {
+	case core.CodeSuccess, core.CodePullNotFound, core.CodePullRetryImmediately, core.CodePullOffsetMoved:
+		return true
+	}
+	return false
+}
+
+// The remarks of the pulls that have reached their queue (org.apache.rocketmq.store.GetMessageStatus). Some clients read them.
+const (
+	pullFound    = "FOUND"
+	pullNoMatch  = "NO_MATCHED_MESSAGE"
+	pullEmpty    = "NO_MESSAGE_IN_QUEUE"
+	pullAtEnd    = "OFFSET_OVERFLOW_ONE"
+	pullWithheld = "OFFSET_FOUND_NULL"
+	pullTooLarge = "OFFSET_OVERFLOW_BADLY"
+	pullTooSmall = "OFFSET_TOO_SMALL"
+	pullReset    = "OFFSET_RESET"
+)
+
+// Forbidden says which setting forbids a pull (org.apache.rocketmq.remoting.protocol.ForbiddenType).
+type Forbidden int32
+
+const (
+	groupForbidden Forbidden = iota + 2
+	topicForbidden
+	broadcastForbidden
+)
+
+func (f Forbidden) Error() string { return "forbidden type " + strconv.Itoa(int(f)) }
+
+// reject returns an error that has f as its cause.
+func (f Forbidden) reject(format string, args ...any) *core.Error {
+	err := core.Reject(core.CodeNoPermission, format, args...)
+	err.Cause = f
+	return err
 }
 
 // QueueKey identifies a queue in the cluster.

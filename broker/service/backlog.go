@@ -40,6 +40,9 @@ func (s *Inspect) describe(name string) (g inspect.Group, config catalog.Group, 
 	}
 	g.Name, g.System, g.RetryMaxTimes, g.ConsumeEnable = name, IsSystemGroup(name), config.RetryMaxTimes,
 		config.ConsumeEnable
+	if s.lastBroadcast(&g) {
+		g.Model = "BROADCASTING"
+	}
 	g.MessagesOut = s.store.Out.OfGroup(name)
 	g.Unordered = s.unordered(&g, &config)
 	return g, config, true

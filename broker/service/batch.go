@@ -288,6 +288,7 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, producer *sha
 	p.at, p.inner, p.topic, p.queue, p.maySend = at, h.Inner, t, q.ID, h.AuthorizeSend
 	if h.Batch {
 		err = p.putBatch(&d, t, q, producer, h.ReceivedMicros, body)
+		p.keepID(message.Property(h.Properties, message.PropUniqKey))
 	} else {
 		err = p.putOne(&d, t, q, producer, h.ReceivedMicros, false)
 	}
@@ -304,11 +305,16 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, producer *sha
 
 func (p *Batch) putOne(d *message.Draft, t *target, q *queue.Queue, producer *shard.Producer, received int64,
 	batch bool) *core.Error {
-	var props sendProps
-	err := p.s.Schedule.readProperties(&props, d.Properties, len(d.More))
+	limit := message.MaxProperties
+	if isCopy := p.inner || bytes.HasPrefix(d.Topic, retryPrefix); isCopy && !batch { // what was accepted must be able to retry
+		limit = message.MaxStoredProperties
+	}
+	err := checkProperties(len(d.Properties), len(d.More), limit)
 	if err != nil {
 		return err
 	}
+	var props sendProps
+	p.s.Schedule.readProperties(&props, d.Properties)
 	if props.cancel != nil {
 		return p.cancel(string(d.Topic), &props, batch)
 	}
@@ -334,6 +340,9 @@ func (p *Batch) putOne(d *message.Draft, t *target, q *queue.Queue, producer *sh
 	case props.timed():
 		err = p.schedule(d, &item, &props, batch)
 	}
+	if err == nil { // a message that has to wait has got more properties
+		err = checkProperties(len(d.Properties), len(d.More), limit)
+	}
 	if err != nil {
 		return err
 	}
@@ -341,12 +350,28 @@ func (p *Batch) putOne(d *message.Draft, t *target, q *queue.Queue, producer *sh
 		item.Dedup, p.dedup = &t.topic, true
 	}
 	p.batch.Put(item, d)
-	// The IDs are copied to a compact buffer, because the messages are no longer in the CPU cache
-	// when the responses are written.
-	n := len(p.ids)
-	p.ids = append(p.ids, props.uniqKey...)
-	p.Results[p.at].TransactionID = p.ids[n:]
+	if !batch {
+		p.keepID(props.uniqKey)
+	}
 	return nil
+}
+
+// keepID sets the current request's Result.TransactionID. The IDs are copied to a compact buffer, because the messages are no longer
+// in the CPU cache when the responses are written.
+func (p *Batch) keepID(id []byte) {
+	n := len(p.ids)
+	p.ids = append(p.ids, id...)
+	p.Results[p.at].TransactionID = p.ids[n:]
+}
+
+// checkProperties returns an error if a message's properties and those that the broker adds exceed a limit. All are sizes in bytes.
+func checkProperties(own, added, limit int) *core.Error {
+	if own+added < limit {
+		return nil
+	}
+	return core.Reject(core.CodeMessageIllegal,
+		"the message is illegal, maybe msg body or properties length not matched. msg properties length limit %dB, these have %dB",
+		limit-added-1, own)
 }
 
 // cancel validates a request to cancel a scheduled message, and saves it until the batch is submitted.
@@ -395,8 +420,8 @@ func (p *Batch) schedule(d *message.Draft, it *shard.Item, props *sendProps, bat
 	if p.inner && props.hasBrokerProps {
 		d.Properties = message.Without(d.Properties, brokerProperties...)
 	}
-	p.more, err = p.s.Schedule.park(d, it, w, p.more)
-	return err
+	p.more = p.s.Schedule.park(d, it, w, p.more)
+	return nil
 }
 
 // putBatch decodes RocketMQ's batch encoding (MessageDecoder.decodeMessages) and adds each message.
@@ -560,7 +585,7 @@ func (p *Batch) fill(r *Result, items []shard.Item, queue int32) {
 	}
 	r.QueueID, r.QueueOffset, r.Position, r.Due = queue, first.Offset, first.Position, first.Due
 	if len(items) > 1 {
-		r.TransactionID, r.Positions = nil, make([]int64, len(items))
+		r.Positions = make([]int64, len(items))
 		for i := range items {
 			r.Positions[i] = items[i].Position
 		}

@@ -83,7 +83,7 @@ func awaitResume[T any](t *testing.T, result chan T, resume func()) T {
 func TestPausedPullWaitsWithoutAnError(t *testing.T) {
 	withControls(t, func(t *testing.T, s *controlled) {
 		s.pause(inspect.Pause{By: "ann"})
-		if r := <-s.longPull("orders", 0, 2); r.Code != core.CodePullNotFound || r.NextBegin != 2 || r.Remark != "" {
+		if r := <-s.longPull("orders", 0, 2); r.Code != core.CodePullNotFound || r.NextBegin != 2 || r.Remark != pullWithheld {
 			t.Errorf("got %+v, want an empty response that keeps the offset", r)
 		}
 		for _, req := range []PullRequest{{Group: "other"}, {Group: "g", Peek: true}} {

@@ -19,6 +19,7 @@ const maxChangeSummaryBytes = 256
 func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.LetterChange) (what string,
 	rejection *core.Error) {
 	var names []string
+	limit := max(message.MaxProperties-len(d.More)-1, len(d.Properties)) // a copy may be longer, but must not grow
 	if c.NewBody {
 		switch n, limit := len(c.Body), s.store.Opts.MaxMessage; {
 		case n == 0:
@@ -77,10 +78,10 @@ func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.L
 	if len(what) > maxChangeSummaryBytes {
 		what = strings.ToValidUTF8(what[:maxChangeSummaryBytes], "") + "…"
 	}
-	d.Properties = message.AppendProperty(d.Properties, message.PropResentChange, what)
-	if n, limit := len(d.Properties), message.MaxProperties-len(d.More)-1; n > limit {
+	if n := len(d.Properties); n > limit {
 		return "", illegalChange("the properties have %d bytes, the limit is %d", n, limit)
 	}
+	d.Properties = message.AppendProperty(d.Properties, message.PropResentChange, what)
 	return what, nil
 }
 

@@ -38,7 +38,7 @@ func (p *Batch) fillRepeated(r *Result, of span) (repeated bool) {
 			out.Remark = DuplicateIn + o.Broker
 		}
 		if of.n > 1 {
-			out.TransactionID, out.Positions, out.Hosts = nil, append(out.Positions, o.Position), append(out.Hosts, o.StoreHost)
+			out.Positions, out.Hosts = append(out.Positions, o.Position), append(out.Hosts, o.StoreHost)
 		} else if o.Recallable {
 			out.RecallHandle = RecallHandle(it.Dedup.Name, o.Broker, o.Due, o.ID)
 		}

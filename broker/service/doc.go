@@ -24,5 +24,5 @@
 //
 // Sends and pulls report their results through callbacks, which may run on the shard's goroutine or
 // on a worker and must not block. Background goroutines serve long polls, revive expired leases,
-// check transactions and react to changes of leader.
+// check transactions, create new topics in the other broker groups and react to changes of leader.
 package service

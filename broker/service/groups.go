@@ -73,6 +73,7 @@ func (s *Admin) DeleteGroup(ctx context.Context, name string) *core.Error {
 		return err
 	}
 	s.store.LastPulls.Forget(func(k offset.Key) bool { return k.Group == name })
+	s.NoteModel(ctx, name, false)
 	s.changed(ctx, journal.GroupDeleted, "", name)
 	return nil
 }

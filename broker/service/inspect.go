@@ -20,6 +20,8 @@ import (
 
 // Inspect provides read-only views for the console and the metrics.
 type Inspect struct {
+	broadcasters notes // see broadcasters.go
+
 	store       *core.Store
 	offsets     *Offsets
 	deadLetters *DeadLetters

@@ -82,6 +82,7 @@ func (s *Service) handleLeaderChange() bool {
 		return true
 	}
 	l.led = true
+	s.Admin.resumeSpreading()
 	if l.made == st.Term {
 		return true
 	}

@@ -62,8 +62,8 @@ func TestPropertiesCannotBeHidden(t *testing.T) {
 	for _, run := range []string{"x\x02POP_CK\x011\x02", "\x02DELAY\x013\x02",
 		"a\x01b\x02x\x02y\x02TIMER_DEL_UNIQKEY\x01k"} {
 		var a sendProps
-		if err := s.readProperties(&a, []byte(run), 0); err != nil || !a.timed() && !a.hasBrokerProps {
-			t.Errorf("%q: %+v %v", run, a, err)
+		if s.readProperties(&a, []byte(run)); !a.timed() && !a.hasBrokerProps {
+			t.Errorf("%q: %+v", run, a)
 		}
 	}
 	if v := message.Property([]byte("x\x02TAGS\x01A\x02"), message.PropTags); string(v) != "A" {

@@ -18,6 +18,7 @@ type Offsets struct {
 	lites   *lite.Service
 	resets  resets
 	missing missingOffsets
+	rewinds rewinds
 	forks   forkSaver
 }
 
@@ -42,6 +43,9 @@ func (s *Offsets) query(group, topic string, queueID int32, setZeroIfNotFound bo
 		if at, known := s.startOffset(group, q); known && (at > 0 || setZeroIfNotFound) {
 			return at, nil
 		}
+	}
+	if !setZeroIfNotFound {
+		return 0, core.Reject(core.CodeQueryNotFound, "Not found, do not set to zero, maybe this group boot first")
 	}
 	return 0, core.Reject(core.CodeQueryNotFound, "Not found, V3_0_6_SNAPSHOT maybe this group consumer boot first")
 }

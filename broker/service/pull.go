@@ -35,10 +35,11 @@ type pull struct {
 	heldSince int64 // when it first waited, in Unix µs; 0 if it never did
 	held      int   // bytes counted in memory.Limits.Output during an attempt
 	core.Waiting
-	guard   *fork.Guard // nil unless the log has a fork
-	verdict fork.Verdict
-	due     bool // must not wait any longer
-	gated   bool // its last attempt was held back although there may be messages, as by a pause
+	topicFlag, groupFlag int32       // the system flags in their settings
+	guard                *fork.Guard // nil unless the log has a fork
+	verdict              fork.Verdict
+	due                  bool // must not wait any longer
+	gated                bool // its last attempt was held back although there may be messages, as by a pause
 }
 
 // memory estimates the bytes that p holds while it waits.
@@ -50,7 +51,8 @@ func (p *pull) memory() int { return 1<<10 + 2*len(p.req.Subscription) }
 func (s *Service) Pull(req *PullRequest, done func(*PullResult)) {
 	p, err := s.checkPull(req)
 	if err != nil {
-		done(&PullResult{Code: err.Code, Remark: err.Text})
+		forbidden, _ := errors.AsType[Forbidden](err)
+		done(&PullResult{Code: err.Code, Remark: err.Text, Forbidden: forbidden})
 		return
 	}
 	p.done = done
@@ -96,7 +98,8 @@ func (s *Service) offloaded(p *pull) bool {
 // checkPull validates a request, in the same order as RocketMQ (rocketmq.md 6.2), and returns its
 // initial state.
 func (s *Service) checkPull(req *PullRequest) (*pull, *core.Error) {
-	if err := s.checkPullGroup(req); err != nil {
+	groupFlag, err := s.checkPullGroup(req)
+	if err != nil {
 		return nil, err
 	}
 	e, ok := s.store.Catalog.Topic(req.Topic)
@@ -111,7 +114,7 @@ func (s *Service) checkPull(req *PullRequest) (*pull, *core.Error) {
 			req.Topic)
 	}
 	if e.Perm&catalog.PermRead == 0 {
-		return nil, core.Reject(core.CodeNoPermission, "the topic[%s] pulling message is forbidden", req.Topic)
+		return nil, topicForbidden.reject("the topic[%s] pulling message is forbidden", req.Topic)
 	}
 	if req.QueueID < 0 || req.QueueID >= e.ReadQueues {
 		return nil, core.Reject(core.CodeInvalidParameter,
@@ -138,6 +141,7 @@ func (s *Service) checkPull(req *PullRequest) (*pull, *core.Error) {
 		Group: req.Group, MaxMessages: int(req.MaxMessages), MaxBytes: int(req.MaxBytes), Exact: req.Exact,
 		Next: req.Offset,
 	}}
+	p.topicFlag, p.groupFlag = e.SysFlag, groupFlag
 	if req.Peek {
 		p.Group = ""
 	} else {
@@ -149,47 +153,47 @@ func (s *Service) checkPull(req *PullRequest) (*pull, *core.Error) {
 	return p, nil
 }
 
-func (s *Service) checkPullGroup(req *PullRequest) *core.Error {
+// checkPullGroup checks that the group may pull, and returns its system flag.
+func (s *Service) checkPullGroup(req *PullRequest) (sysFlag int32, _ *core.Error) {
 	if req.Peek {
-		return nil
+		return 0, nil
 	}
 	g, known := s.Admin.Group(req.Group)
 	if !known && req.Follower && s.store.Opts.AutoCreateGroup {
-		return nil // the leader will create it
+		return 0, nil // the leader will create it
 	}
 	if !known {
 		made, err := s.Admin.createGroup(req.Group)
 		if made == nil && err == nil || err.NotLeader() ||
 			err != nil && (errors.Is(err.Cause, shard.ErrNoSpace) || errors.Is(err.Cause, shard.ErrNoMemory)) {
-			return nil // the group cannot be stored now (slow commit, lost leadership, full disk or heap), but reads continue
+			return 0, nil // the group cannot be stored now (slow commit, lost leadership, full disk or heap), but reads continue
 		}
 		if err != nil {
-			return err
+			return 0, err
 		}
 		g = *made
 	}
 	if !g.ConsumeEnable {
-		return core.Reject(core.CodeNoPermission, "subscription group no permission, %s", req.Group)
+		return 0, groupForbidden.reject("subscription group no permission, %s", req.Group)
 	}
 	if !g.ConsumeBroadcastEnable && req.SysFlag&PullSubscription == 0 {
 		if m, online := s.store.Membership().Group(req.Group); online && m.Model == "BROADCASTING" {
-			return core.Reject(core.CodeNoPermission, "the consumer group[%s] can not consume by broadcast way",
-				req.Group)
+			return 0, broadcastForbidden.reject("the consumer group[%s] can not consume by broadcast way", req.Group)
 		}
 	}
-	return nil
+	return g.SysFlag, nil
 }
 
 // try makes one attempt to serve p. It returns nil if the pull should wait.
 func (s *Service) try(p *pull) *PullResult {
 	p.gated = false
 	from, end, _ := p.Queue.Bounds()
-	r := &PullResult{MinOffset: from, MaxOffset: end, NextBegin: p.Next}
+	r := &PullResult{MinOffset: from, MaxOffset: end, NextBegin: p.Next, TopicSysFlag: p.topicFlag, GroupSysFlag: p.groupFlag}
 	if p.heldSince > 0 {
 		r.WaitedMicros = time.Now().UnixMicro() - p.heldSince
 	}
 	if at, ok := s.Offsets.moved(p); ok {
-		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, at, "the group's offset was reset"
+		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, at, pullReset
 		return r
 	}
 	switch {
@@ -197,7 +201,7 @@ func (s *Service) try(p *pull) *PullResult {
 		p.gated = true
 		return s.noMessages(p, r)
 	case p.verdict.Action == fork.Move:
-		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, p.verdict.Resume, "the offset may be from before a promotion or a restore"
+		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, p.verdict.Resume, pullReset
 		return r
 	// A follower's bounds may differ from the leader's, so it must not correct the client's offset.
 	case p.req.Follower && (p.Next < from || p.Next > end):
@@ -205,13 +209,15 @@ func (s *Service) try(p *pull) *PullResult {
 	case p.Next < from && p.skipsExpired():
 		s.skipExpired(p, from)
 	case p.Next < from:
-		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, from, "the offset is too small: retention has deleted the earlier messages"
+		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, from, pullTooSmall
 		return r
 	case p.Next > end && s.Offsets.ResetPending(p.req.Group, p.req.Topic, p.req.QueueID): // the reset will correct the offset shortly
 		return s.noMessages(p, r)
 	case p.Next > end:
-		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, s.Offsets.offsetAfterOverflow(p, from, end),
-			"the offset is beyond the end of the queue"
+		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, s.Offsets.offsetAfterOverflow(p, from, end), pullTooLarge
+		if end == 0 {
+			r.Remark = pullEmpty
+		}
 		return r
 	}
 	if p.Next < end {
@@ -244,7 +250,7 @@ func (s *Service) try(p *pull) *PullResult {
 				MinOffset: from, MaxOffset: end, NextBegin: p.req.Offset}
 		}
 		if r.Messages > 0 {
-			r.Code, r.NextBegin = core.CodeSuccess, p.Next
+			r.Code, r.Remark, r.NextBegin = core.CodeSuccess, pullFound, p.Next
 			r.Tail = s.store.TailOf(&r.Run)
 			s.delivered(p, r)
 			return r
@@ -257,8 +263,8 @@ func (s *Service) try(p *pull) *PullResult {
 		r = s.noMessages(p, r)
 	}
 	if r != nil && p.Next > p.req.Offset {
-		r.Code = core.CodePullRetryImmediately // the client continues after the filtered or expired messages
-		s.delivered(p, r)                      // record the messages that were filtered out
+		r.Code, r.Remark = core.CodePullRetryImmediately, pullNoMatch // the client continues after the filtered or expired messages
+		s.delivered(p, r)                                             // record the messages that were filtered out
 	}
 	return r
 }
@@ -289,6 +295,14 @@ func (s *Service) noMessages(p *pull, r *PullResult) *PullResult {
 		return nil
 	}
 	r.Code = core.CodePullNotFound
+	switch r.MaxOffset {
+	case 0:
+		r.Remark = pullEmpty
+	case p.Next:
+		r.Remark = pullAtEnd
+	default:
+		r.Remark = pullWithheld
+	}
 	return r
 }
 

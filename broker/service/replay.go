@@ -142,7 +142,7 @@ func (s *Replays) examine(b *inspect.ReplayBatch, r *replayed) *core.Error {
 		*r.outcome = inspect.ReplayPending
 	case resent && !b.Again && !b.Acknowledged: // the selection that resent the dead letter now finds its copy
 		*r.outcome = inspect.ReplayAlready
-	case len(s.properties(b, r, v, ""))+len(s.store.DefaultProperties) >= message.MaxProperties:
+	case len(s.properties(b, r, v, ""))+len(s.store.DefaultProperties) >= message.MaxStoredProperties:
 		*r.outcome = inspect.ReplayRejected
 	}
 	return nil

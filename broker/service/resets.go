@@ -145,8 +145,12 @@ func (s *Offsets) stale(o *entry.Offset, awaited bool) bool {
 // moved replaces the mark for a pull's queue with a window, and returns the new offset. ok is false if there is no mark,
 // or the consumer is already at that offset.
 func (s *Offsets) moved(p *pull) (at int64, ok bool) {
-	if p.req.Follower || p.req.Peek || !s.anyReset() {
+	if p.req.Follower || p.req.Peek {
 		return 0, false
+	}
+	rewinds := s.rewinds.take(p) && p.Next > 0
+	if !s.anyReset() {
+		return 0, rewinds
 	}
 	k, r := p.key(), &s.resets
 	r.mu.Lock()
@@ -159,6 +163,9 @@ func (s *Offsets) moved(p *pull) (at int64, ok bool) {
 	}
 	r.countLocked()
 	r.mu.Unlock()
+	if rewinds {
+		return 0, true
+	}
 	return at, ok && (at != p.Next || s.buffersSkipped(p, at))
 }
 

@@ -212,12 +212,12 @@ func number(name string, value []byte) (int64, *core.Error) {
 // last property, with a fixed width of 13 digits, so that the shard can overwrite it with a later time without moving
 // any bytes. The draft must not contain any of brokerProperties. The added properties are built in scratch, which is
 // returned and may have grown.
-func (s *Schedule) park(d *message.Draft, it *shard.Item, w plan, scratch []byte) ([]byte, *core.Error) {
+func (s *Schedule) park(d *message.Draft, it *shard.Item, w plan, scratch []byte) []byte {
 	scratch = s.redirect(d, it, w.topic, w.queue, scratch)
 	scratch = append(append(scratch, message.PropTimerOutMillis...), message.NameEnd)
 	scratch = append(timer.AppendDue(scratch, w.due), message.ValueEnd)
 	d.More, it.Due = scratch, w.due
-	return scratch, propertiesFit(d)
+	return scratch
 }
 
 // redirect moves a draft to a system topic, and saves its real topic and queue in properties so
@@ -229,15 +229,6 @@ func (s *Schedule) redirect(d *message.Draft, it *shard.Item, topic string, queu
 	d.More, d.Topic, d.QueueID = scratch, []byte(topic), queue
 	it.Queue = s.store.Index.Lookup(topic).Queue(queue)
 	return scratch
-}
-
-func propertiesFit(d *message.Draft) *core.Error {
-	if n := len(d.Properties) + len(d.More) + 1; n > message.MaxProperties {
-		return core.Reject(core.CodeMessageIllegal,
-			"the message is illegal: msg properties length limit %dB, but the properties have %dB after the broker adds its own",
-			message.MaxProperties, n)
-	}
-	return nil
 }
 
 // RecallHandle returns the handle with which a producer can cancel a scheduled message
@@ -321,14 +312,8 @@ func digits(run []byte, name string) int32 {
 	return int32(n)
 }
 
-// readProperties parses run, a message's encoded properties, into a in one pass. more is the size in bytes of the
-// properties that the broker will add. It returns an error if the two together exceed the size limit.
-func (s *Schedule) readProperties(a *sendProps, run []byte, more int) *core.Error {
-	if len(run)+more+1 > message.MaxProperties {
-		return core.Reject(core.CodeMessageIllegal,
-			"the message is illegal, maybe msg body or properties length not matched. msg properties length limit %dB, these have %dB",
-			message.MaxProperties-more-1, len(run))
-	}
+// readProperties parses run, a message's encoded properties, into a in one pass.
+func (s *Schedule) readProperties(a *sendProps, run []byte) {
 	for {
 		name, value, rest, ok := message.NextProperty(run)
 		if !ok {
@@ -339,7 +324,6 @@ func (s *Schedule) readProperties(a *sendProps, run []byte, more int) *core.Erro
 			a.take(s.aliases.names[string(name)], value)
 		}
 	}
-	return nil
 }
 
 // ObstaclesTo implements inspect.Feature. The timers hold retries too.

@@ -129,7 +129,7 @@ func (s *Service) prepareSendBack(b *SendBackRequest) (*sentBack, *core.Error) {
 	h.Topic, h.Properties = []byte(RetryPrefix+b.Group), s.store.BackProperties(v, b.DelayLevel, dead)
 	if dead {
 		h.Topic = []byte(DeadPrefix + b.Group)
-		h.Properties = s.store.WithReason(h.Properties, b.reason())
+		h.Properties = core.WithReason(h.Properties, b.reason())
 	}
 	origin := message.Property(h.Properties, message.PropRetryTopic)
 	return &sentBack{h, v.Body(), record, string(origin)}, nil
@@ -172,6 +172,9 @@ func (s *Service) routeRetry(h *SendHeader) *core.Error {
 	if !ok {
 		return groupMissing(name)
 	}
+	if err := checkProperties(len(h.Properties), 0, message.MaxRetryProperties); err != nil {
+		return err
+	}
 	h.attempts()
 	limit := h.MaxReconsumeTimes
 	if limit < 0 {
@@ -187,7 +190,7 @@ func (s *Service) routeRetry(h *SendHeader) *core.Error {
 	}
 	h.Topic, h.QueueID, h.Inner = []byte(DeadPrefix+name), -1, true
 	h.Properties = message.Without(h.Properties, message.PropDelay, message.PropDeadReason)
-	h.Properties = s.store.WithReason(message.AppendProperty(h.Properties, message.PropDelay, "0"), reason)
+	h.Properties = core.WithReason(message.AppendProperty(h.Properties, message.PropDelay, "-1"), reason)
 	return nil
 }
 

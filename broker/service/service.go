@@ -113,6 +113,9 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 	s.store.Workers.Add(1)
 	go s.Transactions.checkHalves()
 	if s.store.Replicated() {
+		if others, ok := o.Siblings.(SiblingTopics); ok {
+			s.store.Workers.Go(func() { s.Admin.spreadLater(others) })
+		}
 		s.followLeader()
 		return s, nil
 	}
@@ -141,6 +144,9 @@ func newService(st *core.Store) *Service {
 	s.Transactions = &Transactions{store: st, schedule: s.Schedule}
 	s.Inspect = &Inspect{store: st, offsets: s.Offsets, started: time.Now(), stats: stats.New(time.Now())}
 	s.Admin = &Admin{store: st, offsets: s.Offsets, inspect: s.Inspect, idRules: idRules{turn: make(chan struct{}, 1)}}
+	s.Admin.deleted = notes{store: st, setting: DeletedTopicsSetting}
+	s.Admin.unreached, s.Admin.spreadKick = notes{store: st, setting: NewTopicsSetting}, make(chan struct{}, 1)
+	s.Inspect.broadcasters = notes{store: st, setting: BroadcastersSetting}
 	s.Pop = pop.New(st, pop.Deps{
 		Group: s.Admin.createGroup, GroupQueue: s.Admin.groupQueue, Resets: s.Offsets.marked, TakeReset: s.Offsets.takeMark,
 		Resetting: s.Offsets.resetInProgress, DeadLetter: s.deadLetter, UnblockLite: func(k delivery.Key) { s.Lite.Unblock(k) },

@@ -49,8 +49,11 @@ type Admin struct {
 	newTopics, newGroups atomic.Int64
 
 	idRules  idRules
-	readers  readers
+	deleted  notes    // the readers of deleted topics; see recreated.go
 	creating sync.Map // group → *groupCreation
+
+	unreached  notes // the broker groups that lack a new topic; see spread.go
+	spreadKick chan struct{}
 }
 
 // CheckTopicName applies TopicValidator's rules: letters, digits, %, |, - and _, at most TopicMax bytes.
@@ -78,7 +81,7 @@ func checkName(what, name string, limit int) *core.Error {
 			continue
 		}
 		return core.Reject(core.CodeInvalidParameter,
-			"The specified %s[%q] contains illegal characters, allowing only ^[%%|a-zA-Z0-9_-]+$", what, name)
+			"The specified %s: %s, contains illegal characters, allowing only ^[%%|a-zA-Z0-9_-]+$", what, strings.Trim(strconv.Quote(name), `"`))
 	}
 	return nil
 }
@@ -97,26 +100,34 @@ func (s *Admin) checkSendTopic(name string) *core.Error {
 // group's settings, and other topics are based on a template, normally TBW102
 // (org.apache.rocketmq.broker.topic.TopicConfigManager.createTopicInSendMessageMethod).
 func (s *Admin) createFor(h *SendHeader) *core.Error {
+	fromTemplate, err := s.createHere(h)
+	if fromTemplate && err == nil {
+		s.spread(string(h.Topic))
+	}
+	return err
+}
+
+func (s *Admin) createHere(h *SendHeader) (fromTemplate bool, err *core.Error) {
 	name := string(h.Topic)
 	ctx, cancel := context.WithTimeout(context.Background(), createTimeout)
 	defer cancel()
 	defer s.lockTopic(name)()
 	if _, ok := s.store.Catalog.Topic(name); ok {
-		return nil
+		return false, nil
 	}
 	if t, ok := s.groupTopicDefaults(name); ok {
-		return s.putTopicLocked(ctx, t)
+		return false, s.putTopicLocked(ctx, t)
 	}
 	template, ok := s.store.Catalog.Topic(string(h.DefaultTopic))
 	if !s.store.Opts.AutoCreateTopic || !ok || template.Perm&catalog.PermInherit == 0 {
-		return core.TopicMissing(name)
+		return false, core.TopicMissing(name)
 	}
 	t := catalog.NewTopic(name, max(1, min(h.DefaultTopicQueueNums, template.WriteQueues)))
 	t.Perm, t.Attributes = template.Perm&^catalog.PermInherit, s.BaseTopic(name).Attributes
 	if err := s.checkTopic(&t); err != nil { // the send is not at fault, and can succeed later or in another broker group
-		return core.Reject(core.CodeSystemError, "cannot create topic[%s] in this broker group yet: %s", name, err.Text)
+		return false, core.Reject(core.CodeSystemError, "cannot create topic[%s] in this broker group yet: %s", name, err.Text)
 	}
-	return s.putTopicLocked(ctx, t)
+	return true, s.putTopicLocked(ctx, t)
 }
 
 // PutTopic creates or updates a topic. It returns after the change has been applied and the name
@@ -179,6 +190,7 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	if err := s.offsets.storeResets(restarts); err != nil {
 		s.store.Opts.Log.Warn("cannot reset the offsets of a recreated topic; its consumers continue at their old offsets", "topic", t.Name, "err", err)
 	}
+	_ = s.deleted.remove(ctx, t.Name) // a note that remains only resets its groups after another deletion
 	if !s.store.IsSystemTopic(t.Name) {
 		code, changes := journal.TopicCreated, ""
 		if ok {
@@ -257,11 +269,10 @@ func (s *Admin) DeleteTopic(ctx context.Context, name string) *core.Error {
 	if _, ok := s.store.Catalog.Topic(name); !ok {
 		return nil
 	}
-	readers := s.store.Membership().TopicGroups(name)
+	s.noteReaders(ctx, name)
 	if err := s.store.Reject(s.store.Shard.Do(ctx, entry.KindTopicDelete, []byte(name))); err != nil {
 		return err
 	}
-	s.readers.remember(name, readers)
 	s.store.LastPulls.Forget(func(k offset.Key) bool { return k.Topic == name })
 	s.changed(ctx, journal.TopicDeleted, name, "")
 	return nil

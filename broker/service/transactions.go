@@ -25,7 +25,7 @@ func (p *Batch) half(d *message.Draft, it *shard.Item) *core.Error {
 		p.more = message.AppendProperty(p.more, message.PropTxnClient, id)
 		d.More = p.more
 	}
-	return propertiesFit(d)
+	return nil
 }
 
 // Transactions manages half messages and commits or rolls them back.
@@ -183,9 +183,9 @@ func (s *Transactions) appendOutcome(b *shard.Batch, h *txn.Half, d entry.TxnDec
 // the commit.
 func (s *Transactions) parkIfScheduled(d *message.Draft, it *shard.Item) *core.Error {
 	var props sendProps
-	rejection := s.schedule.readProperties(&props, d.Properties, 0)
-	if rejection != nil || !props.timed() || props.cancel != nil {
-		return rejection
+	s.schedule.readProperties(&props, d.Properties)
+	if !props.timed() || props.cancel != nil {
+		return nil
 	}
 	w, rejection := s.schedule.planOf(&props, it.Queue.Topic, time.Now().UnixMilli())
 	if rejection != nil || w.due == 0 {
@@ -195,8 +195,8 @@ func (s *Transactions) parkIfScheduled(d *message.Draft, it *shard.Item) *core.E
 		d.Properties = message.Without(d.Properties, message.PropTimerDelaySec, message.PropTimerDelayMillis,
 			message.PropTimerDeliverMillis)
 	}
-	_, rejection = s.schedule.park(d, it, w, nil)
-	return rejection
+	s.schedule.park(d, it, w, nil)
+	return nil
 }
 
 // endError converts the result of ending a transaction to the error for the client. Repeating a

@@ -74,7 +74,7 @@ func (rs Rules) Apply(v message.View, schemas *bodies.Schemas) message.View {
 		// Keys are removed rather than replaced, so that the mask is not taken for a key that all messages share.
 		// A property is also dropped if masks that are longer than their values would exceed the size limit.
 		removed := string(name) == message.PropKeys && r.Keys
-		if !removed && len(d.Properties)+len(name)+len(value)+2 < message.MaxProperties {
+		if !removed && len(d.Properties)+len(name)+len(value)+2 < message.MaxStoredProperties {
 			d.Properties = message.AppendProperty(d.Properties, string(name), string(value))
 		}
 	}

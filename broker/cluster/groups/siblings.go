@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -83,7 +84,33 @@ func (s siblings) ConfirmTopic(name string) (confirmed, unconfirmed []catalog.To
 	return slices.DeleteFunc(confirmed, absent), slices.DeleteFunc(unconfirmed, absent)
 }
 
+// Names implements service.SiblingTopics.
+func (s siblings) Names() (names []string) {
+	for _, b := range s.set.All() {
+		if b.Name != s.name {
+			names = append(names, b.Name)
+		}
+	}
+	return names
+}
+
+// EnsureTopic implements service.SiblingTopics.
+func (s siblings) EnsureTopic(broker string, t catalog.Topic) error {
+	b := s.set.Find(broker)
+	if _, retired := s.set.Topology().Retired[broker]; retired || b == nil {
+		return nil
+	}
+	if old, err := s.set.leaderTopic(b, t.Name); err != nil || old.Name != "" {
+		return err
+	}
+	leader := inspect.BrokerMember{ID: s.set.Leader(b)}
+	leader.Addr = s.set.Addr(broker, leader.ID)
+	to := inspect.BrokerGroup{Name: broker, Leader: leader.ID, Members: []inspect.BrokerMember{leader}}
+	return admin.PutTopic(&to, t, admin.Queues{}, rpc.Field{Name: "by", Value: "a first send to " + s.name})
+}
+
 var (
+	_ service.SiblingTopics   = siblings{}
 	_ service.SiblingCatalogs = siblings{}
 	_ service.SiblingLeaders  = siblings{}
 )

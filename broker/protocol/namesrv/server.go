@@ -149,12 +149,16 @@ func (s *Server) TopicNames() []string { return s.table.AllTopics("") }
 // Open implements rpc.Handler.
 func (s *Server) Open(c *rpc.Conn) {
 	c.Data = &Session{Signed: access.Signed{From: c.Addr.Addr()}, Address: s.opts.Local.addressFor(c)}
+	s.opts.Local.count(c, 1)
 }
 
 func (s *Server) Flush(*rpc.Conn) {}
 
 // Close implements rpc.Handler. It removes the replicas that registered over the connection.
-func (s *Server) Close(c *rpc.Conn) { s.table.Disconnected(c) }
+func (s *Server) Close(c *rpc.Conn) {
+	s.opts.Local.count(c, -1)
+	s.table.Disconnected(c)
+}
 
 // Frame implements rpc.Handler. It serves one request.
 func (s *Server) Frame(c *rpc.Conn, f *wire.Frame) {

@@ -2,6 +2,7 @@ package namesrv
 
 import (
 	"net/netip"
+	"sync/atomic"
 
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
@@ -40,23 +41,73 @@ type LocalBroker struct {
 	Name string
 	// Port returns the port for routes, or 0 if they must have the address that the broker has registered.
 	Port func() uint16
+
+	// These count the name server's open connections from its own machine.
+	viaLoopback, viaOthers atomic.Int64
+}
+
+var loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+
+// interfaceOf returns the address for routes of the interface through which c came, or the zero value if it has none.
+func interfaceOf(c *rpc.Conn) netip.Addr {
+	local, err := netip.ParseAddrPort(c.LocalAddr().String())
+	ip := local.Addr().Unmap()
+	switch {
+	case err != nil || ip.Zone() != "": // a zone names one of this machine's interfaces, not the client's
+		return netip.Addr{}
+	case ip == netip.IPv6Loopback(): // "localhost" may resolve to this, even in clients that cannot parse it in a route
+		return loopback
+	}
+	return ip
+}
+
+// on returns the broker's address on an interface, or "" if routes must have the registered one.
+func (b *LocalBroker) on(ip netip.Addr) string {
+	if port := b.Port(); port != 0 && ip.IsValid() {
+		return netip.AddrPortFrom(ip, port).String()
+	}
+	return ""
 }
 
 // addressFor returns a Session.Address that gives the broker's address on the interface through which c came.
 func (b *LocalBroker) addressFor(c *rpc.Conn) func(*wire.Frame, string) string {
-	local, err := netip.ParseAddrPort(c.LocalAddr().String())
-	ip := local.Addr().Unmap()
-	switch {
-	case b == nil || err != nil || ip.Zone() != "": // a zone names one of this machine's interfaces, not the client's
+	ip := interfaceOf(c)
+	if b == nil || !ip.IsValid() {
 		return nil
-	case ip == netip.IPv6Loopback(): // "localhost" may resolve to this, even in clients that cannot parse it in a route
-		ip = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
 	return func(_ *wire.Frame, broker string) string {
-		port := b.Port()
-		if broker != b.Name || port == 0 {
+		if broker != b.Name {
 			return ""
 		}
-		return netip.AddrPortFrom(ip, port).String()
+		return b.on(ip)
 	}
+}
+
+// count records that a connection to the name server has opened or closed.
+func (b *LocalBroker) count(c *rpc.Conn, change int64) {
+	if b == nil {
+		return
+	}
+	switch interfaceOf(c) {
+	case loopback:
+		b.viaLoopback.Add(change)
+	case c.Addr.Addr().Unmap():
+		b.viaOthers.Add(change)
+	}
+}
+
+// AddressFor returns the address that the name server gives to the client of c, which is a connection to the broker. It returns ""
+// if that is the registered one, or if b is nil.
+//
+// byID says that the client may have taken the broker's address from a message ID instead of a route. If it runs on this machine,
+// and all clients there reach the name server through the loopback interface, then so does this one.
+func (b *LocalBroker) AddressFor(c *rpc.Conn, byID bool) string {
+	if b == nil {
+		return ""
+	}
+	ip := interfaceOf(c)
+	if isNear := ip == c.Addr.Addr().Unmap(); byID && isNear && b.viaLoopback.Load() > 0 && b.viaOthers.Load() == 0 {
+		ip = loopback
+	}
+	return b.on(ip)
 }

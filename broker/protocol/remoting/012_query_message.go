@@ -47,5 +47,5 @@ func queryMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 		call.Respond(err.Code, err.Text, nil, fields...)
 		return
 	}
-	call.OK(body, fields...)
+	call.OK(c.found(f, body), fields...)
 }

@@ -16,11 +16,11 @@ func offsetByTime(c *conn, call *rpc.Call, f *wire.Frame) {
 		return
 	}
 	origin, topic, boundary := c.origin, f.String("topic"), f.String("boundaryType")
-	c.respondConfirmed(call, f, "offset", func() (int64, *service.Error) {
+	c.respondConfirmed(call, f, "offset", orEmpty(f, func() (int64, *service.Error) {
 		n, err := c.s.svc.Offsets.ByTime(topic, queueID, millis, boundary)
 		if err == nil {
 			c.s.svc.Offsets.Returned(origin, topic, queueID, n)
 		}
 		return n, err
-	})
+	}))
 }

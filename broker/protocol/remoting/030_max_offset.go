@@ -22,5 +22,23 @@ func (c *conn) respondQueueInt(call *rpc.Call, f *wire.Frame, name string, looku
 		return
 	}
 	topic := f.String("topic")
-	c.respondConfirmed(call, f, name, func() (int64, *service.Error) { return lookup(topic, queueID) })
+	c.respondConfirmed(call, f, name, orEmpty(f, func() (int64, *service.Error) { return lookup(topic, queueID) }))
+}
+
+// orEmpty makes a lookup take a missing topic for an empty one, as RocketMQ does. Contrail's own programs get the error.
+func orEmpty(f *wire.Frame, lookup func() (int64, *service.Error)) func() (int64, *service.Error) {
+	if f.FromContrail() {
+		return lookup
+	}
+	var ifEmpty int64
+	if f.Code == wire.EarliestStoreTime {
+		ifEmpty = -1
+	}
+	return func() (int64, *service.Error) {
+		n, err := lookup()
+		if err != nil && err.Code == service.CodeTopicNotExist {
+			return ifEmpty, nil
+		}
+		return n, err
+	}
 }

@@ -24,5 +24,5 @@ func viewMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.reject(call, err)
 		return
 	}
-	call.OK(body)
+	call.OK(c.found(f, body))
 }

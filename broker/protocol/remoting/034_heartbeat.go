@@ -176,6 +176,7 @@ func (c *conn) ensureConsumerGroups(consumers []group.ConsumerData) *service.Err
 		if err != nil && !err.NotLeader() && c.mayConsumeHere(&consumers[i]) {
 			return err
 		}
+		c.s.svc.Admin.NoteModel(ctx, names[i], consumers[i].Model == broadcasting)
 	}
 	return nil
 }

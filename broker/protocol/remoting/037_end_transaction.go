@@ -98,7 +98,7 @@ func (c *conn) Check(k *service.Check) {
 		// The next check goes to another producer of the group.
 		return
 	}
-	c.push(wire.CheckTransaction, c.s.checkFields(k), k.Message)
+	c.push(wire.CheckTransaction, c.s.checkFields(k), decodable(k.Message))
 }
 
 func (s *Server) checkFields(k *service.Check) []rpc.Field {
@@ -117,7 +117,7 @@ func (s *Server) checkFields(k *service.Check) []rpc.Field {
 // outcome means that the client is no longer reachable there; it is then forgotten, and the next
 // check goes to another producer.
 func (s *Server) checkRemote(to remoteClient, k *service.Check) {
-	to.request(wire.CheckTransaction, s.checkFields(k), k.Message, clientTimeout, func(r *reply, err *service.Error) {
+	to.request(wire.CheckTransaction, s.checkFields(k), decodable(k.Message), clientTimeout, func(r *reply, err *service.Error) {
 		timedOut := r != nil && r.code == service.CodeConsumeTimeout || err != nil && err.Code == service.CodeConsumeTimeout
 		if !timedOut {
 			s.remote.drop(to)

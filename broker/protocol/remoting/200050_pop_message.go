@@ -77,25 +77,28 @@ func (l *deferredCall) respondPop(r *pop.Result) {
 		l.fail(r.Rejection)
 		return
 	}
+	body := decodable(r.Body)
 	write := func(dst []byte) []byte {
 		w := wire.Response(dst, l.call.Type, l.call.Opaque, int32(r.Code), r.Remark)
 		w.Int("popTime", r.PopMillis)
 		w.Int("invisibleTime", r.InvisibleMillis)
 		w.Int("reviveQid", int64(r.ReviveQueue))
 		w.Int("restNum", r.Rest)
-		w.String("startOffsetInfo", r.StartOffsets)
-		w.String("msgOffsetInfo", r.MessageOffsets)
+		if r.PopMillis != 0 { // otherwise no queue was read
+			w.String("startOffsetInfo", r.StartOffsets)
+			w.String("msgOffsetInfo", r.MessageOffsets)
+		}
 		if r.OrderCounts != "" {
 			w.String("orderCountInfo", r.OrderCounts)
 		}
-		return w.End(len(r.Body))
+		return w.End(len(body))
 	}
 	switch {
 	case l.call.Oneway:
 	case r.Messages > 0:
-		l.c.deliver(write, r.Body, vfs.Extent{})
+		l.c.deliver(write, body, vfs.Extent{})
 	default:
-		l.c.rpc.ReplyWith(write, r.Body)
+		l.c.rpc.ReplyWith(write, body)
 	}
 	l.c.rpc.RecordResponse(l.call.Code, int32(r.Code), l.call.Took(), r.WaitedMicros > 0)
 	r.Release()

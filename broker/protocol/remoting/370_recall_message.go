@@ -22,5 +22,5 @@ func recallMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.reject(call, err)
 		return
 	}
-	call.OK(nil, rpc.Field{Name: "msgId", Value: key})
+	call.OK(nil, rpc.Field{Name: "msgId", Value: key}, rpc.Field{Name: "MSG_REGION", Value: region})
 }

@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -228,11 +229,17 @@ func (c *conn) reject(call *rpc.Call, err *service.Error) {
 
 // fail responds with err, including its machine-readable reason if it has one.
 func fail(call *rpc.Call, err *service.Error) {
-	if err.Reason == "" {
-		call.Reject(err.Code, err.Text)
-		return
+	fields := errorFields[call.Code]
+	if err.Reason != "" {
+		fields = append(slices.Clip(fields), rpc.Field{Name: service.ReasonField, Value: err.Reason})
 	}
-	call.Reject(err.Code, err.Text, rpc.Field{Name: service.ReasonField, Value: err.Reason})
+	call.Reject(err.Code, err.Text, fields...)
+}
+
+// errorFields holds the fields that RocketMQ includes even in an error, by request code. A client may decode them before it reads the code.
+var errorFields = map[int32][]rpc.Field{
+	wire.PopMessage:          {intField("popTime", 0), intField("invisibleTime", 0), intField("reviveQid", 0), intField("restNum", 0)},
+	wire.ChangeInvisibleTime: {intField("popTime", 0), intField("invisibleTime", 0), intField("reviveQid", 0)},
 }
 
 func (c *conn) rejectFor(call *rpc.Call, topic, group string, err *service.Error) {

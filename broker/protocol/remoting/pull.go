@@ -2,10 +2,12 @@ package remoting
 
 import (
 	"cmp"
+	"net/netip"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 func (c *conn) pull(f *wire.Frame) {
@@ -23,8 +25,8 @@ func (c *conn) pull(f *wire.Frame) {
 		c.auditBrowse(f, req.Topic)
 	}
 	c.submit()
-	code, opaque, typ := f.Code, f.Opaque, f.Type
-	c.s.svc.Pull(req, func(r *service.PullResult) { c.respondPull(req, r, code, opaque, typ) })
+	code, opaque, typ, host := f.Code, f.Opaque, f.Type, c.storeHostFor(f)
+	c.s.svc.Pull(req, func(r *service.PullResult) { c.respondPull(req, r, code, opaque, typ, host) })
 }
 
 // parsePull parses a PullMessageRequestHeader into req.
@@ -124,36 +126,45 @@ func (c *conn) ownTags(req *service.PullRequest, groupExpr string) string {
 
 var errShuttingDown = service.Reject(service.CodeServiceNotAvailable, "service not available now: the broker is shutting down, try again")
 
-// respondPull writes the response to a pull and releases r. It may run on a poll worker.
-func (c *conn) respondPull(req *service.PullRequest, r *service.PullResult, code, opaque int32, typ uint8) {
+// respondPull writes the response to a pull and releases r. It may run on a poll worker. host is the result of storeHostFor.
+func (c *conn) respondPull(req *service.PullRequest, r *service.PullResult, code, opaque int32, typ uint8, host netip.AddrPort) {
 	stopping := c.s.stopping.Load() || c.gateway != nil && c.gateway.stopping.Load()
 	// During shutdown, respond with an error, which makes the client back off for 3 s. After any
 	// other response it would pull again at once, and that request would never be read.
 	if stopping {
 		r.Release()
-		r = &service.PullResult{
-			Code: errShuttingDown.Code, Remark: errShuttingDown.Text,
-			NextBegin: req.Offset, MinOffset: r.MinOffset, MaxOffset: r.MaxOffset, WaitedMicros: r.WaitedMicros,
-		}
+		r = &service.PullResult{Code: errShuttingDown.Code, Remark: errShuttingDown.Text, WaitedMicros: r.WaitedMicros}
+	}
+	body, tail := withStoreHost(decodable(r.Body), host), r.Tail
+	if isRewritten := host.IsValid() || len(body) != len(r.Body); isRewritten {
+		tail = vfs.Extent{}
 	}
 	write := func(dst []byte) []byte {
 		w := wire.Response(dst, typ, opaque, int32(r.Code), r.Remark)
+		if r.Forbidden != 0 {
+			w.Int("forbiddenType", int64(r.Forbidden))
+		}
+		if !r.HasOffsets() {
+			return w.End(0)
+		}
+		w.Int("topicSysFlag", int64(r.TopicSysFlag))
+		w.Int("groupSysFlag", int64(r.GroupSysFlag))
 		w.Int("suggestWhichBrokerId", r.SuggestBroker)
 		w.Int("nextBeginOffset", r.NextBegin)
 		w.Int("minOffset", r.MinOffset)
 		w.Int("maxOffset", r.MaxOffset)
-		return w.End(len(r.Body))
+		return w.End(len(body))
 	}
 	// A pull that delivers messages, or whose messages were all filtered out, has a record in the delivery journal.
 	// deliver ensures that the record is written before the response.
 	if r.Messages > 0 || r.Code == service.CodePullRetryImmediately {
-		c.deliver(write, r.Body, r.Tail)
+		c.deliver(write, body, tail)
 	} else {
-		c.rpc.ReplyWith(write, r.Body)
+		c.rpc.ReplyWith(write, body)
 	}
 	took := time.Duration(time.Now().UnixMicro()-req.ReceivedMicros) * time.Microsecond
 	c.rpc.RecordResponse(code, int32(r.Code), took, r.WaitedMicros > 0)
-	if r.Code != service.CodeSuccess && !stopping {
+	if !r.HasOffsets() && !stopping {
 		c.recordRejection(req.Client, int(code), req.Topic, req.Group, &service.Error{Code: r.Code, Text: r.Remark})
 	}
 	r.Release()

@@ -86,6 +86,7 @@ type relayedCall struct {
 	call       rpc.Call
 	frame      []byte               // encoded request, including the length prefix
 	pull       *service.PullRequest // nil unless the request is a pull
+	storeHost  netip.AddrPort       // see storeHostFor; set only for an external client, which the leader cannot know
 	hold       time.Duration        // how long the leader may hold a pop or notification
 	retryUntil time.Time            // no retries after this time
 	deadline   time.Time            // when the response times out; set by the link
@@ -204,6 +205,9 @@ func (c *conn) relay(f *wire.Frame) {
 // newRelayedCall prepares f for the leader. If f cannot be relayed, it rejects f and returns nil.
 func (c *conn) newRelayedCall(f *wire.Frame) *relayedCall {
 	e := &relayedCall{conn: c, lane: c.lane, call: c.newCall(f), retryUntil: time.Now().Add(leaderWait)}
+	if c.gateway != nil {
+		e.storeHost = c.storeHostFor(f)
+	}
 	if requests[f.Code].slow {
 		e.lane = slowLane
 	}
@@ -286,13 +290,14 @@ func (e *relayedCall) respond(f *wire.Frame) {
 	case f.Code != service.CodeSuccess && e.call.Withhold != nil:
 		e.call.Withhold(int(f.Code), string(f.Remark))
 	default:
+		body := withStoreHost(f.Body, e.storeHost)
 		c.rpc.Queue(func(dst []byte) []byte {
 			w := wire.Response(dst, e.call.Type, e.call.Opaque, f.Code, string(f.Remark))
 			for _, field := range f.Fields {
 				w.Field(field.Name, field.Value)
 			}
-			return w.End(len(f.Body))
-		}, f.Body)
+			return w.End(len(body))
+		}, body)
 	}
 	c.rpc.RecordResponse(e.call.Code, f.Code, e.call.Took(), e.pull != nil)
 	if f.Code != service.CodeSuccess {
@@ -347,7 +352,9 @@ func (e *relayedCall) pullLocally() {
 	if _, known := c.s.relay.leader(); known {
 		e.pull.LeaderUnreachable, e.pull.SuspendMillis = true, min(e.pull.SuspendMillis, localPollMillis)
 	}
-	c.s.svc.Pull(e.pull, func(r *service.PullResult) { c.respondPull(e.pull, r, e.call.Code, e.call.Opaque, e.call.Type) })
+	c.s.svc.Pull(e.pull, func(r *service.PullResult) {
+		c.respondPull(e.pull, r, e.call.Code, e.call.Opaque, e.call.Type, e.storeHost)
+	})
 }
 
 // relayedClient returns the original client of a request that another replica has relayed to this one.

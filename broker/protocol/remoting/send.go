@@ -175,7 +175,12 @@ func appendSent(dst []byte, r *service.Result) []byte {
 	if r.NotLeader && r.Token.Flags&tokenRelayed != 0 {
 		w.String(notLedField, "true")
 	}
-	if r.Code != service.CodeSuccess || r.Token.Request == wire.SendMessageBack {
+	if r.Token.Request == wire.SendMessageBack {
+		return w.End(0)
+	}
+	if r.Code != service.CodeSuccess {
+		w.String("MSG_REGION", region) // Fixed cannot write the first field
+		w.String("TRACE_ON", "true")
 		return w.End(0)
 	}
 	var scratch [64]byte
@@ -198,6 +203,8 @@ func appendSent(dst []byte, r *service.Result) []byte {
 	w.Int("queueOffset", r.QueueOffset)
 	if len(r.TransactionID) > 0 {
 		w.Bytes("transactionId", r.TransactionID)
+	} else if r.Positions == nil { // a message without a UNIQ_KEY is known by its offset message ID
+		w.Bytes("transactionId", ids)
 	}
 	if r.RecallHandle != "" {
 		w.String("recallHandle", r.RecallHandle)
@@ -212,7 +219,9 @@ func isPlainSuccess(r *service.Result) bool {
 		r.Positions == nil && len(r.TransactionID) > 0 && r.RecallHandle == ""
 }
 
-var traceable = wire.Fix("MSG_REGION", "DefaultRegion", "TRACE_ON", "true")
+var traceable = wire.Fix("MSG_REGION", region, "TRACE_ON", "true")
+
+const region = "DefaultRegion"
 
 // sender returns the name of the current request's user, or "" if it has none.
 func (c *conn) sender() string {

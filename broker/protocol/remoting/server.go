@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/missing"
 	"github.com/contrailmq/contrail/broker/observe/reach"
 	"github.com/contrailmq/contrail/broker/protocol/access"
+	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/protocol/wrongport"
@@ -57,6 +58,8 @@ type Options struct {
 	Console func() inspect.Console
 	// Address lets UPDATE_BROKER_CONFIG change the broker's address in routes. If it is nil, that request is rejected.
 	Address Advertiser
+	// Local is the same as namesrv.Options.Local.
+	Local *namesrv.LocalBroker
 	// Deleted, if set, is called before the response to a request that has deleted topics or consumer groups.
 	Deleted func(kind string, names []string, by string)
 	// Trail serves backup requests for the trail. It is nil if the node has no trail.
@@ -149,6 +152,7 @@ type Server struct {
 	stopping   atomic.Bool // set during shutdown; see respondPull
 	relay      *relay      // nil if the broker group has a single replica
 	remote     remoteClients
+	resolver   hostport.Resolver
 	lanes      atomic.Uint32
 	asyncSlots chan struct{} // semaphore for runAsync
 	replySlots chan struct{} // semaphore for Options.ForwardReply

@@ -93,6 +93,22 @@ func (l *LastPulls) Finish(k offset.Key, next int64, blocked string) {
 	}
 }
 
+// InTopic returns the time of each group's latest request for any queue of a topic, in Unix ms.
+func (l *LastPulls) InTopic(topic string) map[string]int64 {
+	byGroup := map[string]int64{}
+	for i := range l {
+		s := &l[i]
+		s.mu.Lock()
+		for k, p := range s.all {
+			if k.Topic == topic {
+				byGroup[k.Group] = max(byGroup[k.Group], p.Millis)
+			}
+		}
+		s.mu.Unlock()
+	}
+	return byGroup
+}
+
 // Forget deletes the entries for which gone returns true. gone is called with a lock held that
 // pulls need, so it must be fast.
 func (l *LastPulls) Forget(gone func(offset.Key) bool) {

@@ -33,11 +33,9 @@ func (s *Store) BackProperties(v message.View, level int32, dead bool) []byte {
 	return message.AppendProperty(run, message.PropDelay, strconv.Itoa(int(level)))
 }
 
-// WithReason adds the reason to a dead letter's properties. It omits the reason if it is empty or
-// would exceed the size limit, so that the dead letter can still be stored.
-func (s *Store) WithReason(run []byte, reason string) []byte {
-	full := len(run) + len(message.PropDeadReason) + len(reason) + 2 + len(s.DefaultProperties) + 1
-	if reason == "" || full > message.MaxProperties {
+// WithReason adds the reason to a dead letter's properties, unless it is empty.
+func WithReason(run []byte, reason string) []byte {
+	if reason == "" {
 		return run
 	}
 	return message.AppendProperty(run, message.PropDeadReason, reason)

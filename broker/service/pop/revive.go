@@ -258,7 +258,7 @@ func (s *Service) revivedProperties(v message.View, l *delivery.Lease) []byte {
 // came from a retry topic.
 func (s *Service) deadProperties(v message.View, origin, reason string) []byte {
 	run := message.Without(s.store.BackProperties(v, 0, true), message.PropRetryTopic, message.PropPopCheckpoint)
-	return s.store.WithReason(message.AppendProperty(run, message.PropRetryTopic, origin), reason)
+	return core.WithReason(message.AppendProperty(run, message.PropRetryTopic, origin), reason)
 }
 
 // submit submits the proposal. Messages that are acknowledged before the log entry is formed are left out.

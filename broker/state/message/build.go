@@ -39,7 +39,7 @@ func DraftOf(v View) Draft {
 
 // Append appends the stored form of d to buf. The queue offset, position and store time are zero
 // until Place sets them. The caller must ensure that Topic is at most 255 bytes, and that
-// Properties and More total at most MaxProperties-1.
+// Properties and More total at most MaxStoredProperties-1.
 func Append(buf []byte, d *Draft) []byte {
 	magic, width := uint32(MagicV1), 1
 	if len(d.Topic) > 127 {

@@ -64,9 +64,16 @@ const (
 	ValueEnd = 0x02
 )
 
-// MaxProperties is the maximum size of the encoded properties, in bytes. Their length is a signed
-// 16-bit integer on the wire.
-const MaxProperties = 32767
+// Limits on the size of the encoded properties, in bytes.
+const (
+	// MaxProperties applies to a new message, and to whatever a remoting client receives. RocketMQ's clients read the length as a
+	// signed 16-bit integer.
+	MaxProperties = 32767
+	// MaxRetryProperties applies to a message that a consumer sends to its retry topic, with the properties that it has added.
+	MaxRetryProperties = 40 << 10
+	// MaxStoredProperties applies to the broker's own copies, such as retries and dead letters. See Decodable.
+	MaxStoredProperties = 65535
+)
 
 // NextProperty decodes the first property in run, a sequence of encoded properties, and returns the remaining bytes.
 // ok is false if there are no more properties. The final ValueEnd is optional. As in Java, an item without a NameEnd

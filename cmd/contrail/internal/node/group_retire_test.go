@@ -12,7 +12,6 @@ import (
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/audit"
 )
 
@@ -37,9 +36,9 @@ func TestForcedRemovalListsWhatItDiscards(t *testing.T) {
 	}
 	client := admin.Client{Addr: brokerAddr(&confs[0])}
 	sender := dialClient(t, confs[0].Replication.Nodes[0].Brokers["broker-b"], wire.Credentials{})
-	testenv.Eventually(t, "a send to broker-b", func() bool {
-		return sender.try(wire.SendMessage, "body", "producerGroup", "shop", "topic", "orders", "queueId", "0",
-			"defaultTopic", service.DefaultTopic, "defaultTopicQueueNums", "1").Code == 0
+	testenv.Eventually(t, "a send to a topic that only broker-b has", func() bool {
+		sender.try(wire.UpdateTopic, "", "topic", "orders", "readQueueNums", "1", "writeQueueNums", "1")
+		return sender.try(wire.SendMessage, "body", "producerGroup", "shop", "topic", "orders", "queueId", "0").Code == 0
 	})
 	for _, inUse := range []string{"broker-a", "broker-b"} {
 		for i := range confs {

@@ -51,6 +51,8 @@ import (
 
 // node holds the parts of a server process. newNode builds them, start starts them, and they stop in reverse order.
 type node struct {
+	local *namesrv.LocalBroker // nil unless the name server has routes by interface
+
 	// The process.
 	conf      config.Config
 	log       *slog.Logger
@@ -231,10 +233,11 @@ func (n *node) startNameServer() error {
 	if n.conf.NameServer.AcceptBrokers != nil {
 		accept = *n.conf.NameServer.AcceptBrokers
 	}
+	n.local = n.localBroker()
 	o := namesrv.Options{Listen: n.conf.NameServer.Listen, Log: n.log, AcceptBrokers: accept,
 		Guard: n.guard, Cluster: n.conf.Cluster, TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing,
 		Nodes: n.hosts.Has, OwnBroker: n.groups.IsOwnAddr, Audit: n.auditRecorder(), Memory: n.memory,
-		Local: n.localBroker(), Reach: &n.reach, TopicMissing: n.missing.Record, Guide: n.guide, MissingRoutes: n.missingRoutes}
+		Local: n.local, Reach: &n.reach, TopicMissing: n.missing.Record, Guide: n.guide, MissingRoutes: n.missingRoutes}
 	if n.conf.Log.CreateOnLookup {
 		o.BeforeRoute = n.groups.CreateOnLookup
 	}
