@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -15,7 +16,7 @@ import (
 
 // The internal settings that hold notes.
 const (
-	BroadcastersSetting  = "broadcasting-groups"
+	BroadcastersSetting  = shard.BroadcastersSetting
 	DeletedTopicsSetting = "deleted-topics"
 	NewTopicsSetting     = "new-topics"
 )

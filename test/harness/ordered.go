@@ -149,9 +149,8 @@ func (l *OrderedLoad) CheckNoFailedSends() {
 	}
 }
 
-// CreateOrderedTopic creates the topic of an OrderedLoad in every broker group. Left to automatic creation, the topic
-// can be missing from a group for good: the producer stops using the route of the default topic (TBW102) once any
-// group has the topic.
+// CreateOrderedTopic creates the topic of an OrderedLoad in every broker group. Left to automatic creation, a client's first
+// route could lack a group.
 func (c *Cluster) CreateOrderedTopic() {
 	c.t.Helper()
 	c.Nodes[0].Contrail("topic", "create", "t-chaos", "--queues", "4")

@@ -11,7 +11,7 @@ import (
 )
 
 func TestLocalBrokerIsOnTheClientsInterface(t *testing.T) {
-	s, err := Start(Options{Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler), Local: &LocalBroker{"a", func() uint16 { return 10911 }}})
+	s, err := Start(Options{Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler), Local: &LocalBroker{Name: "a", Port: func() uint16 { return 10911 }}})
 	if err != nil {
 		t.Fatal(err)
 	}

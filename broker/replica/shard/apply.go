@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"time"
@@ -228,6 +229,9 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 		s.newMetadata = true
 		err := s.catalog.PutSetting(body)
 		s.checkpoints.loadForks()
+		if bytes.HasPrefix(body, []byte(`{"name":"`+BroadcastersSetting+`"`)) {
+			s.changed.Groups.AddAll()
+		}
 		return err
 	case entry.KindRegistry:
 		s.newMetadata = true

@@ -14,3 +14,6 @@ func (c *Changes) addAll() {
 	c.Topics.AddAll()
 	c.Groups.AddAll()
 }
+
+// BroadcastersSetting lists the consumer groups that have changed to broadcasting. Their backlogs depend on it.
+const BroadcastersSetting = "broadcasting-groups"
