@@ -39,7 +39,7 @@ type s3Store struct {
 	client *minio.Client
 	core   minio.Core
 	S3
-	chain         *credentialChain
+	keys          *renewedCredentials
 	vendor        *vendorTransport
 	unconditional [writeKinds]atomic.Bool // set if the server does not support the condition
 }
@@ -75,8 +75,8 @@ func OpenS3(o S3) (Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	chain := &credentialChain{host: at.Hostname(), region: region}
-	vendor := &vendorTransport{next: transport, creds: credentials.New(chain)}
+	keys := &renewedCredentials{source: awsIdentity{host: at.Hostname(), region: region}}
+	vendor := &vendorTransport{next: transport, creds: credentials.New(keys)}
 	client, err := minio.New(at.Host, &minio.Options{
 		Creds:  vendor.creds,
 		Secure: at.Scheme == "https", Region: region, BucketLookup: lookup, MaxRetries: maxAttempts, Transport: vendor,
@@ -84,7 +84,7 @@ func OpenS3(o S3) (Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &s3Store{client: client, core: minio.Core{Client: client}, S3: o, chain: chain, vendor: vendor}, nil
+	return &s3Store{client: client, core: minio.Core{Client: client}, S3: o, keys: keys, vendor: vendor}, nil
 }
 
 // transport returns an HTTP transport that times out stalled connections.
@@ -144,7 +144,7 @@ func (s *s3Store) translateError(name string, err error) error {
 		return fmt.Errorf("%w: %w", ErrFull, err)
 	}
 	denied := r.StatusCode == http.StatusForbidden || r.StatusCode == http.StatusUnauthorized
-	if why := s.chain.missing.Load(); denied && why != nil {
+	if why := s.keys.missing.Load(); denied && why != nil {
 		// The cause is not wrapped, so that a missing token file does not look like a missing object.
 		err = fmt.Errorf("%w (%w: %v)", err, errNoCredentials, *why)
 	}

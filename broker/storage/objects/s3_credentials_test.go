@@ -1,19 +1,21 @@
 package objects
 
 import (
+	"cmp"
+	"crypto/sha1"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
 // fakeAWS is a bucket and every service that issues credentials. The name of a key says how it was issued.
@@ -35,7 +37,8 @@ func newFakeAWS(t *testing.T, variables string) *fakeAWS {
 			t.Setenv(name, "")
 		}
 	}
-	for pair := range strings.FieldsSeq("ENDPOINT_URL=@ EC2_METADATA_SERVICE_ENDPOINT=@/ CONFIG_FILE=config SHARED_CREDENTIALS_FILE=keys " + variables) {
+	const endpoints = "ENDPOINT_URL=@ ENDPOINT_URL_SSO=@ ENDPOINT_URL_SSO_OIDC=@ EC2_METADATA_SERVICE_ENDPOINT=@/"
+	for pair := range strings.FieldsSeq(endpoints + " CONFIG_FILE=config SHARED_CREDENTIALS_FILE=keys " + variables) {
 		name, value, _ := strings.Cut(pair, "=")
 		t.Setenv("AWS_"+name, strings.ReplaceAll(value, "@", server.URL))
 	}
@@ -54,9 +57,44 @@ web_identity_token_file = token
 [profile loop]
 role_arn = role
 source_profile = loop
+[profile both]
+role_arn = role
+source_profile = both
+aws_access_key_id = own
+aws_secret_access_key = s
+[unprefixed]
+role_arn = role
+source_profile = static
+[profile chained]
+role_arn = outer
+source_profile = assumed
+[profile process]
+credential_process = sh -c 'cat "issued keys"'
+[profile direct]
+credential_process = /bin/cat issued
+[profile sso]
+sso_session = company
+sso_account_id = 1
+sso_role_name = backup
+[sso-session company]
+sso_start_url = https://sso.example
+sso_region = eu-west-1
 [profile regional]
 region = eu-west-1
 `)
+	for _, name := range []string{"issued", "issued keys"} {
+		writeText(t, name, `{"Version":1,"AccessKeyId":"process","SecretAccessKey":"s"}`)
+	}
+	// The AWS CLI names a session's file after the SHA-1 of the session's name.
+	home := t.TempDir()
+	t.Setenv("HOME", home)
+	t.Setenv("USERPROFILE", home)
+	cache := filepath.Join(home, ".aws", "sso", "cache")
+	if err := os.MkdirAll(cache, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	writeText(t, filepath.Join(cache, fmt.Sprintf("%x.json", sha1.Sum([]byte("company")))),
+		`{"accessToken":"old","expiresAt":"2020-01-01T00:00:00Z","refreshToken":"r","clientId":"c","clientSecret":"s"}`)
 	s, err := OpenS3(S3{Bucket: "bucket"})
 	if err != nil {
 		t.Fatal(err)
@@ -90,11 +128,18 @@ func (f *fakeAWS) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case f.down.Load():
 		w.WriteHeader(http.StatusForbidden)
+	case r.URL.Path == "/token":
+		fmt.Fprint(w, `{"accessToken":"refreshed","expiresIn":3600}`)
+	case r.URL.Path == "/federation/credentials":
+		fmt.Fprintf(w, `{"roleCredentials":{"accessKeyId":"%s-%s","secretAccessKey":"s","sessionToken":"t","expiration":%d}}`,
+			r.FormValue("role_name"), r.Header.Get("X-Amz-Sso_bearer_token"), time.Now().Add(time.Hour).UnixMilli())
 	case r.Method == http.MethodPost:
+		service := strings.ReplaceAll(strings.TrimSuffix(r.URL.Path, "/"), "/", "-")
 		fmt.Fprintf(w, `<%[1]sResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><%[1]sResult><Credentials>
 <AccessKeyId>%s-%s</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>%s</Expiration>
-</Credentials></%[1]sResult></%[1]sResponse>`, r.FormValue("Action"), r.FormValue("RoleArn"), key+r.FormValue("WebIdentityToken"), expires)
+</Credentials></%[1]sResult></%[1]sResponse>`, r.FormValue("Action"), r.FormValue("RoleArn"), key+r.FormValue("WebIdentityToken")+service, expires)
 	case r.URL.Path == "/latest/api/token":
+		w.Header().Set("X-Aws-Ec2-Metadata-Token-Ttl-Seconds", "300")
 		fmt.Fprint(w, "v2")
 	case r.URL.Path == "/latest/meta-data/iam/security-credentials/":
 		fmt.Fprint(w, "instance")
@@ -107,7 +152,8 @@ func (f *fakeAWS) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (f *fakeAWS) wantKey(t *testing.T, want string) {
 	t.Helper()
 	if err := f.store.Delete(t.Context(), "x"); err != nil || f.signedBy.Load() != want {
-		t.Fatalf("signed by %q with error %v, want %q", f.signedBy.Load(), err, want)
+		cause := cmp.Or(f.store.keys.missing.Load(), &err)
+		t.Fatalf("signed by %q with error %v, want %q", f.signedBy.Load(), *cause, want)
 	}
 }
 
@@ -122,9 +168,17 @@ func TestCredentialSources(t *testing.T) {
 		{"profile", "PROFILE=static" + webIdentity, "file"},
 		{"role from a profile", "PROFILE=assumed", "role-file"},
 		{"role from the instance", "PROFILE=hosted", "role-instance-v2"},
+		{"keys and a missing profile", "ACCESS_KEY_ID=env SECRET_ACCESS_KEY=s PROFILE=statik", "env"},
+		{"keys and a role in one profile", "PROFILE=both", "own"},
+		{"section without the word profile", "PROFILE=unprefixed", "role-file"},
+		{"chain of roles", "PROFILE=chained", "outer-role-file"},
+		{"single sign-on with an expired token", "PROFILE=sso", "backup-refreshed"},
+		{"missing default profile", "PROFILE=default", "instance-v2"},
+		{"unreadable files", "CONFIG_FILE=. SHARED_CREDENTIALS_FILE=.", "instance-v2"},
 		{"web identity in a profile", "PROFILE=web", "other-first"},
 		{"profile without an identity", "PROFILE=regional" + webIdentity, "role-first"},
 		{"web identity", webIdentity + container, "role-first"},
+		{"token service of its own", "ENDPOINT_URL_STS=@/other" + webIdentity, "role-first-other"},
 		{"container", container, "container-first"},
 		{"instance", "", "instance-v2"},
 		{"disabled", "EC2_METADATA_DISABLED=True", ""},
@@ -145,12 +199,21 @@ func TestCredentialSources(t *testing.T) {
 	}
 }
 
+func TestCredentialProcess(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the profiles run cat")
+	}
+	newFakeAWS(t, "PROFILE=process").wantKey(t, "process")
+
+	withoutShell := newFakeAWS(t, "PROFILE=direct")
+	t.Setenv("PATH", "")
+	withoutShell.wantKey(t, "process")
+}
+
 func TestCredentialsAreRenewedEarly(t *testing.T) {
 	f := newFakeAWS(t, webIdentity)
-	chain := f.store.chain
-	age := func() {
-		chain.source.(*credentials.IAM).CurrentTime = func() time.Time { return time.Now().Add(50 * time.Minute) }
-	}
+	keys := f.store.keys
+	age := func() { keys.renewAt = keys.renewAt.Add(-50 * time.Minute) }
 	f.wantKey(t, "role-first")
 	writeText(t, "token", "second")
 	age()
@@ -161,10 +224,10 @@ func TestCredentialsAreRenewedEarly(t *testing.T) {
 	f.down.Store(true)
 	age()
 	f.wantKey(t, "role-second")
-	chain.value.Expiration, chain.retryAt = time.Now(), time.Now()
+	keys.current.Expires, keys.renewAt = time.Now(), time.Now()
 	f.wantKey(t, "")
 	f.down.Store(false)
-	chain.retryAt = time.Now()
+	keys.renewAt = time.Now()
 	f.wantKey(t, "role-third")
 }
 
@@ -180,8 +243,8 @@ func TestInstanceRoleIsOnlyForAmazon(t *testing.T) {
 	newFakeAWS(t, "EC2_METADATA_SERVICE_ENDPOINT=")
 	for host, want := range map[string]bool{"s3.amazonaws.com": true, "s3.cn-north-1.amazonaws.com.cn": true,
 		"127.0.0.1": false, "s3.amazonaws.com.example": false} {
-		if _, role := (&credentialChain{host: host}).platformRole(); (role != nil) != want {
-			t.Errorf("%s: got %v, want a role: %t", host, role, want)
+		if got := (&awsIdentity{host: host}).mayUseInstanceRole(readActiveProfile()); got != want {
+			t.Errorf("%s: got %t, want %t", host, got, want)
 		}
 	}
 }

@@ -1,12 +1,10 @@
 package objects
 
 import (
-	"bufio"
 	"cmp"
 	"fmt"
 	"net/url"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 
@@ -45,7 +43,7 @@ func (o *S3) resolve(host string) (region string, style minio.BucketLookupType, 
 	case o.Endpoint == amazonEndpoint:
 		style = minio.BucketLookupAuto // the bucket may be in another region than the profile's
 	default:
-		region, style = cmp.Or(region, awsProfile(activeProfile())["region"], "us-east-1"), minio.BucketLookupPath
+		region, style = cmp.Or(region, readActiveProfile().settings["region"], "us-east-1"), minio.BucketLookupPath
 	}
 	switch addressing := cmp.Or(o.Addressing, "auto"); strings.ToLower(addressing) {
 	case "auto":
@@ -57,36 +55,4 @@ func (o *S3) resolve(host string) (region string, style minio.BucketLookupType, 
 		return "", 0, fmt.Errorf("invalid addressing %q: must be auto, path or virtual", addressing)
 	}
 	return region, style, nil
-}
-
-func activeProfile() string { return cmp.Or(os.Getenv("AWS_PROFILE"), "default") }
-
-// awsProfile returns the settings of a profile in the AWS config and credentials files.
-func awsProfile(name string) map[string]string {
-	home, _ := os.UserHomeDir()
-	settings := map[string]string{}
-	readProfile(cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(home, ".aws", "credentials")), name, settings)
-	delete(settings, "region") // a bucket's region comes only from the config file
-	readProfile(cmp.Or(os.Getenv("AWS_CONFIG_FILE"), filepath.Join(home, ".aws", "config")), name, settings)
-	return settings
-}
-
-// readProfile adds the profile want to settings, if the file can be opened.
-func readProfile(file, want string, settings map[string]string) {
-	f, err := os.Open(file)
-	if err != nil {
-		return
-	}
-	defer f.Close()
-	active := false
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		line := strings.TrimSpace(strings.TrimPrefix(lines.Text(), "\ufeff"))
-		if section, ok := strings.CutPrefix(line, "["); ok {
-			section, _, _ = strings.Cut(section, "]")
-			active = strings.TrimSpace(strings.TrimPrefix(section, "profile ")) == want
-		} else if name, value, ok := strings.Cut(line, "="); ok && active {
-			value, _, _ = strings.Cut(strings.TrimSpace(value), " ") // a comment may follow
-			settings[strings.ToLower(strings.TrimSpace(name))] = value
-		}
-	}
 }
