@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/contrailmq/contrail/broker/base/yamlfile"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
@@ -95,11 +96,11 @@ func ApplyCommand() *cobra.Command {
 			"The manual (docs/managing.md) explains the file's fields.",
 		Example: "  contrail apply -f contrail.yaml --dry-run\n  contrail apply -f contrail.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			lists, err := openManifest(file, cmd.InOrStdin())
+			m, err := openManifest(file, cmd.InOrStdin())
 			if err != nil {
 				return err
 			}
-			return applyManifest(cmd.Context(), &console, lists, o, cmd.OutOrStdout())
+			return applyManifest(cmd.Context(), &console, m, o, cmd.OutOrStdout())
 		},
 	}
 	connect.Console(c, &console.Server)
@@ -109,27 +110,28 @@ func ApplyCommand() *cobra.Command {
 	return c
 }
 
-func openManifest(name string, in io.Reader) (map[string]*yaml.Node, error) {
+func openManifest(name string, in io.Reader) (manifest, error) {
 	if name == "" {
-		return nil, errors.New("--file is required: the YAML file to apply, or - for standard input")
+		return manifest{}, errors.New("--file is required: the YAML file to apply, or - for standard input")
 	}
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {
-			return nil, err
+			return manifest{}, err
 		}
 		defer f.Close()
 		in = f
 	}
-	lists, err := readManifest(in, manifestKeys())
+	m, err := readManifest(in, manifestKeys())
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return m, fmt.Errorf("%s: %w", name, err)
 	}
-	return lists, nil
+	return m, nil
 }
 
 // applyManifest does a dry run of every section before it applies any, so that an invalid entry changes nothing.
-func applyManifest(ctx context.Context, c *apiclient.Console, lists map[string]*yaml.Node, o applyOptions, out io.Writer) error {
+func applyManifest(ctx context.Context, c *apiclient.Console, m manifest, o applyOptions, out io.Writer) error {
+	lists := m.lists
 	sections := slices.DeleteFunc(slices.Clone(manifestSections), func(s manifestSection) bool {
 		return !slices.ContainsFunc(s.keys, func(key string) bool { return lists[key] != nil && len(lists[key].Content) > 0 })
 	})
@@ -143,7 +145,7 @@ func applyManifest(ctx context.Context, c *apiclient.Console, lists map[string]*
 	}
 	for _, s := range sections {
 		if err := s.apply(ctx, c, lists, applyOptions{dryRun: true, force: o.force}, preview); err != nil {
-			return fmt.Errorf("nothing was changed: %w", err)
+			return fmt.Errorf("nothing was changed: %w", yamlfile.Explain(m.text, err))
 		}
 	}
 	if o.dryRun {

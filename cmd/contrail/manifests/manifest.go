@@ -11,39 +11,45 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/contrailmq/contrail/broker/base/yamlfile"
 	"github.com/contrailmq/contrail/broker/service/manage"
 )
 
 // maxManifestBytes limits the file that "apply" reads.
 const maxManifestBytes = 16 << 20
 
-// readManifest parses the file of "apply", and returns the list under each of its keys. Only the given keys are valid.
-func readManifest(r io.Reader, keys []string) (map[string]*yaml.Node, error) {
+// A manifest is the file of "apply".
+type manifest struct {
+	lists map[string]*yaml.Node // by top-level key
+	text  string                // for explaining the errors in its entries
+}
+
+// readManifest parses a manifest, in which only the given keys are valid.
+func readManifest(r io.Reader, keys []string) (m manifest, err error) {
 	file, err := io.ReadAll(io.LimitReader(r, maxManifestBytes+1))
 	if err != nil {
-		return nil, err
+		return m, err
 	}
 	if len(file) > maxManifestBytes {
-		return nil, fmt.Errorf("the file exceeds the limit of %d MiB", maxManifestBytes>>20)
+		return m, fmt.Errorf("the file exceeds the limit of %d MiB", maxManifestBytes>>20)
 	}
-	var doc, second yaml.Node
-	d := yaml.NewDecoder(bytes.NewReader(file))
-	if err := d.Decode(&doc); errors.Is(err, io.EOF) {
+	err = yamlfile.Read(file, func(d yamlfile.Document) (err error) {
+		m.text = d.Text
+		m.lists, err = listsOf(d, keys)
+		return err
+	})
+	return m, err
+}
+
+func listsOf(d yamlfile.Document, keys []string) (map[string]*yaml.Node, error) {
+	if d.Root == nil {
 		return nil, errors.New("the file is empty")
-	} else if err != nil {
-		return nil, err
 	}
-	for {
-		if err := d.Decode(&second); errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			return nil, err
-		} else if !isNull(second.Content[0]) {
-			return nil, fmt.Errorf("line %d: the file must have only one YAML document", second.Line)
-		}
+	if d.Rest != nil {
+		return nil, d.Rest
 	}
 	lists := map[string]*yaml.Node{}
-	return lists, eachKey(doc.Content[0], func(key string, value *yaml.Node) error {
+	return lists, eachKey(d.Root, func(key string, value *yaml.Node) error {
 		if !slices.Contains(keys, key) {
 			return fmt.Errorf("unknown key %.40q: must be one of %s", key, strings.Join(keys, ", "))
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/hostport"
+	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/manage"
@@ -127,6 +128,7 @@ type Config struct {
 	ignored   []IgnoredVariable
 
 	numbers map[string]oddNumber // by setting
+	unread  error                // why the end of the file is ignored
 	earlier []string             // warnings about values that are read as earlier releases read them
 }
 
@@ -179,9 +181,9 @@ func Load(path string) (Config, error) {
 	}
 	r := newReader(reflect.TypeFor[Config]())
 	if err := r.read(b, &c); err != nil {
-		return c, fmt.Errorf("configuration %s:\n%w", path, cmp.Or(r.explainRocketMQFile(path, decodeText(b)), err))
+		return c, fmt.Errorf("configuration %s:\n%w", path, cmp.Or(r.explainRocketMQFile(path, parse.Text(b)), err))
 	}
-	c.file, c.blank, c.given, c.numbers = path, r.blank, r.given, r.numbers
+	c.file, c.blank, c.given, c.numbers, c.unread = path, r.blank, r.given, r.numbers, r.unread
 	c.ExpandPaths()
 	return c, nil
 }

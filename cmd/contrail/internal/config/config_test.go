@@ -92,7 +92,8 @@ func TestReadErrors(t *testing.T) {
 		"log: 5":                              `log: got "5", want a group of settings such as log: {keepFor: …}`,
 		"broker: [a]":                         "broker: got a list, want a single value",
 		"log: {keepFor: 3d}\nlog.keepFor: 4d": "line 2: log.keepFor is already set on line 1",
-		"brokerName=broker-a":                 "expected YAML settings",
+		"brokerName=broker-a":                 "line 1: the key must be followed by a colon and a space, not by an equals sign",
+		"some words":                          "expected YAML settings",
 		"log:\n\tkeepFor: 3d":                 "indented with a tab",
 		"broker: a\n---\nbroker: b":           "second document",
 	} {

@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"github.com/contrailmq/contrail/broker/base/yamlfile"
 )
 
 // Logging configures the lines that a node prints. The settings in Config.Log are about the log of messages.
@@ -55,13 +55,15 @@ func stringersAsText(_ []string, a slog.Attr) slog.Attr {
 // SalvageLogging returns what can be read of the logging settings of an invalid configuration, so that its error is
 // printed in the requested format.
 func SalvageLogging(path string, environ []string, flags ...Override) Logging {
-	var file yaml.Node
 	var part struct{ Logging Logging }
 	text, _ := os.ReadFile(path)
-	if yaml.Unmarshal(text, &file) == nil && len(file.Content) > 0 {
-		newReader(reflect.TypeFor[Config]()).expandDotted(file.Content[0])
-		_ = file.Decode(&part)
-	}
+	_ = yamlfile.Read(text, func(d yamlfile.Document) error {
+		if d.Root == nil {
+			return nil
+		}
+		newReader(reflect.TypeFor[Config]()).expandDotted(d.Root)
+		return d.Root.Decode(&part)
+	})
 	c := Config{Logging: part.Logging}
 	_ = c.Override(environ, flags...)
 	return c.Logging

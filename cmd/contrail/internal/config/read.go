@@ -1,10 +1,8 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"reflect"
 	"slices"
 	"strings"
@@ -12,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/base/yamlfile"
 	"github.com/contrailmq/contrail/broker/protocol/brokerconf"
 )
 
@@ -26,21 +24,20 @@ func Read(text []byte, into any) error {
 }
 
 func (r *reader) read(text []byte, into any) error {
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	var file yaml.Node
-	err := d.Decode(&file)
-	if errors.Is(err, io.EOF) {
+	return yamlfile.Read(text, func(d yamlfile.Document) error { return r.decode(d, into) })
+}
+
+func (r *reader) decode(d yamlfile.Document, into any) error {
+	root := d.Root
+	if root == nil {
 		return nil
 	}
-	if err != nil {
-		return errors.New(strings.TrimPrefix(err.Error(), "yaml: ") + parse.YAMLHints(string(text)))
-	}
-	root := file.Content[0]
 	r.expandDotted(root)
 	r.group(root, reflect.TypeOf(into).Elem(), "")
-	if d.Decode(new(yaml.Node)) == nil {
-		r.errorf(root, "the file has a second document after ---, which would be ignored")
+	if errors.Is(d.Rest, yamlfile.ErrSecondDocument) {
+		r.errs = append(r.errs, d.Rest)
 	}
+	r.unread = d.Rest
 	if len(r.errs) > maxErrors {
 		r.errs = append(r.errs[:maxErrors], fmt.Errorf("and %d more", len(r.errs)-maxErrors))
 	}
@@ -56,7 +53,8 @@ type reader struct {
 	blank    map[string]int // line numbers of settings without a value
 	given    map[string]int // line numbers of settings with a value
 	numbers  map[string]oddNumber
-	noLines  bool // the text is not a file, so errors have no line numbers
+	unread   error // why the end of the file is ignored; released versions start with such a file
+	noLines  bool  // the text is not a file, so errors have no line numbers
 }
 
 func newReader(t reflect.Type) *reader {

@@ -1,13 +1,12 @@
 package config
 
 import (
-	"bytes"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"os"
 	"strings"
-	"unicode/utf16"
+
+	"github.com/contrailmq/contrail/broker/base/parse"
 )
 
 const secretFileMax = 4 << 10 // bytes
@@ -33,21 +32,5 @@ func ReadText(path string, limit int) (string, error) {
 	if len(b) > limit {
 		return "", fmt.Errorf("%s exceeds the limit for such a file, %d bytes", path, limit)
 	}
-	return decodeText(b), nil
-}
-
-// decodeText returns b as UTF-8 without a byte order mark. It is UTF-16 if it starts with that encoding's byte order mark.
-func decodeText(b []byte) string {
-	var order binary.ByteOrder = binary.LittleEndian
-	if bytes.HasPrefix(b, []byte{0xFE, 0xFF}) {
-		order = binary.BigEndian
-	}
-	if len(b) < 2 || len(b)%2 != 0 || order.Uint16(b) != 0xFEFF {
-		return strings.TrimPrefix(string(b), "\ufeff")
-	}
-	units := make([]uint16, len(b)/2)
-	for i := range units {
-		units[i] = order.Uint16(b[2*i:])
-	}
-	return string(utf16.Decode(units[1:]))
+	return parse.Text(b), nil
 }

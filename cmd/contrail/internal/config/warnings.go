@@ -19,6 +19,9 @@ func (c *Config) Warnings() (all []string) {
 				line, s.Name, s.Default))
 		}
 	}
+	if c.unread != nil {
+		all = append(all, "the end of the file is ignored: "+c.unread.Error())
+	}
 	for _, v := range c.ignored {
 		if v.Meant != "" {
 			all = append(all, v.String())

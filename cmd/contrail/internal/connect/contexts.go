@@ -1,7 +1,6 @@
 package connect
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/rand"
 	"errors"
@@ -17,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/contrailmq/contrail/broker/base/platform"
+	"github.com/contrailmq/contrail/broker/base/yamlfile"
 )
 
 // contextFile holds a user's contexts.
@@ -42,11 +42,8 @@ func loadContexts() (f contextFile, err error) {
 	if err != nil {
 		return f, err
 	}
-	d := yaml.NewDecoder(bytes.NewReader(b))
-	d.KnownFields(true)
-	if err := d.Decode(&f); err != nil && !errors.Is(err, io.EOF) {
-		// The decoder's text can quote a secret.
-		return f, fmt.Errorf("%s is not a valid file of contexts; correct %s", f.path, cmp.Or(yamlLine.FindString(err.Error()), "it"))
+	if err := yamlfile.Read(b, f.decode); err != nil {
+		return f, fmt.Errorf("%s is not a valid file of contexts: %w", f.path, err)
 	}
 	exposure := platform.Exposure(f.path)
 	for name, s := range f.Contexts {
@@ -58,6 +55,16 @@ func loadContexts() (f contextFile, err error) {
 }
 
 var yamlLine = regexp.MustCompile(`line \d+`)
+
+func (f *contextFile) decode(doc yamlfile.Document) error {
+	d := yaml.NewDecoder(strings.NewReader(doc.Text))
+	d.KnownFields(true)
+	if err := d.Decode(f); err != nil && !errors.Is(err, io.EOF) {
+		// The decoder's text can quote a secret.
+		return fmt.Errorf("correct the key or the value in %s", cmp.Or(yamlLine.FindString(err.Error()), "the file"))
+	}
+	return nil
+}
 
 func (f *contextFile) names() []string { return slices.Sorted(maps.Keys(f.Contexts)) }
 
