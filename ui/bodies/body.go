@@ -1,5 +1,5 @@
 // Package bodies interprets the bodies of stored messages. It decompresses them, classifies them as JSON, text or binary,
-// and converts Protobuf to JSON with the [Schema] that users have stored for a topic.
+// converts GBK to UTF-8, and converts Protobuf to JSON with the [Schema] that users have stored for a topic.
 //
 // Bodies come from producers and are not trusted, so each step has a size limit. The package starts no goroutines.
 package bodies
@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/ui/bodies/charset"
 )
 
 // MaxBytes limits the size of a decoded body. A compressed body can expand a thousandfold.
@@ -30,6 +31,8 @@ type Body struct {
 	// Kind is KindJSON only for a complete, valid JSON value, which may have been converted from Protobuf.
 	Kind string
 	Text []byte // the body as UTF-8; nil if Kind is KindBinary
+	// Encoding is charset.GBK if Text was converted from that encoding, and otherwise empty.
+	Encoding string
 
 	Type          string // the Protobuf message type from which Text was converted, if any
 	UnknownFields bool   // whether Text omits Protobuf fields that the schema does not define
@@ -49,7 +52,7 @@ type Decoder struct {
 func (d *Decoder) Decode(v message.View, schema *Schema) Body {
 	b := d.Convert(v, schema)
 	if b.Kind == "" {
-		b.Kind, b.Text = Classify(b.Plain, b.Truncated || b.Err != nil)
+		b.Kind, b.Text, b.Encoding = Classify(b.Plain, b.Truncated || b.Err != nil)
 	}
 	return b
 }
@@ -87,31 +90,26 @@ func isJSONDocument(b []byte) bool {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\r' || c == '\t' }
 
-// Classify returns the kind of a decompressed body and, unless it is binary, its text.
-func Classify(plain []byte, truncated bool) (kind string, text []byte) {
-	if truncated {
-		plain = TrimPartialRune(plain)
+// Classify returns the kind of a decompressed body and, unless it is binary, its text as UTF-8. encoding is that of the body, or
+// empty for UTF-8.
+func Classify(plain []byte, truncated bool) (kind string, text []byte, encoding string) {
+	switch isGBK := charset.IsGBK(plain); {
+	case isGBK && truncated:
+		text, encoding = charset.FromGBK(charset.TrimPartialGBK(plain)), charset.GBK
+	case isGBK:
+		text, encoding = charset.FromGBK(plain), charset.GBK
+	case truncated:
+		text = charset.TrimPartialUTF8(plain)
+	default:
+		text = plain
 	}
 	switch {
-	case !IsText(plain):
-		return KindBinary, nil
-	case !truncated && len(plain) > 0 && json.Valid(plain):
-		return KindJSON, plain
+	case !IsText(text):
+		return KindBinary, nil, ""
+	case !truncated && len(text) > 0 && json.Valid(text):
+		return KindJSON, text, encoding
 	}
-	return KindText, plain
-}
-
-// TrimPartialRune removes the incomplete UTF-8 sequence that truncation may have left at the end of b.
-func TrimPartialRune(b []byte) []byte {
-	for i := len(b) - 1; i >= max(0, len(b)-utf8.UTFMax); i-- {
-		if utf8.RuneStart(b[i]) {
-			if !utf8.FullRune(b[i:]) {
-				return b[:i]
-			}
-			break
-		}
-	}
-	return b
+	return KindText, text, encoding
 }
 
 // IsText reports whether b is UTF-8 without control characters other than tabs and line breaks.

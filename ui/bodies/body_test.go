@@ -23,8 +23,21 @@ func TestTruncatedTextIsText(t *testing.T) {
 				want = i
 			}
 		}
-		if kind, text := Classify([]byte(whole[:n]), true); kind != "text" || string(text) != whole[:want] {
+		if kind, text, _ := Classify([]byte(whole[:n]), true); kind != "text" || string(text) != whole[:want] {
 			t.Errorf("first %d bytes: got %s %q, want text %q", n, kind, text, whole[:want])
+		}
+	}
+}
+
+func TestGBK(t *testing.T) {
+	const whole = "[\"\xc1\xf5\xcf\xe9\x95\x34\xb2\x35\x95\x5c\"]" // from iconv; the last character ends in a backslash
+	b := new(Decoder).Decode(bodiestest.Message("orders", message.FlagCompressed, deflate([]byte(whole))), nil)
+	if b.Kind != KindJSON || b.Encoding != "GBK" || string(b.Text) != `["刘祥𠮷昞"]` || string(b.Plain) != whole {
+		t.Errorf("got %+v", b)
+	}
+	for n, want := range map[int]string{6: `["刘祥`, 7: `["刘祥`, 8: `["刘祥`, 9: `["刘祥`, 10: `["刘祥𠮷`, 11: `["刘祥𠮷`} {
+		if kind, text, encoding := Classify([]byte(whole[:n]), true); kind != KindText || encoding != "GBK" || string(text) != want {
+			t.Errorf("first %d bytes: got %s %q in %q, want %q", n, kind, text, encoding, want)
 		}
 	}
 }

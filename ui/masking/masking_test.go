@@ -70,6 +70,24 @@ func TestBodies(t *testing.T) {
 	}
 }
 
+// The bodies were encoded with iconv.
+func TestGBKBodies(t *testing.T) {
+	rs := rules(t, Spec{Fields: []string{"手机", "谢谢", "email"}})
+	for body, want := range map[string]string{
+		"{\"\xca\xd6\xbb\xfa\":\"S\",\"a\":\"\xd5\xc5\xc8\xfd\"}": `{"手机":"***","a":"张三"}`,
+		// The second byte of 昞 is a backslash.
+		"{\"a\":\"\xd5\xc5\x95\x5c\",\"email\":\"\xc8\xfd\"}": `{"a":"张昞","email":"***"}`,
+		// 谢谢 is лл in UTF-8.
+		"{\"\xd0\xbb\xd0\xbb\":\"S\"}": `{"谢谢":"***"}`,
+		`{"да":1,"email":"S"}`:         `{"да":1,"email":"***"}`,
+		"email=\xd5\xc5\xc8\xfd":       "",
+	} {
+		if v := rs.Apply(stored("orders", body), nil); string(v.Body()) != want || string(rs.Apply(v, nil).Body()) != want {
+			t.Errorf("%q: got %q, want %q", body, v.Body(), want)
+		}
+	}
+}
+
 // FuzzBody checks the masked text against the standard decoder.
 func FuzzBody(f *testing.F) {
 	for body := range bodyCases {

@@ -8,12 +8,13 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/bodies/charset"
 )
 
 // States of a masked copy's body.
 const (
 	BodyKept   = "properties" // the stored body; only properties or keys are masked
-	BodyFields = "fields"     // the body as uncompressed JSON, with some fields masked
+	BodyFields = "fields"     // the body as uncompressed JSON in UTF-8, with some fields masked
 	BodyHidden = "body"       // nothing
 )
 
@@ -99,9 +100,22 @@ func (r *Rule) MaskBody(v message.View, schema *bodies.Schema, matched func(fiel
 		return nil
 	}
 	b := new(bodies.Decoder).Decode(v, schema)
-	if text := bytes.TrimSpace(b.Text); b.Kind == bodies.KindJSON && (text[0] == '{' || text[0] == '[') {
-		masked, _ := (&jsonMasker{paths: r.paths, matched: matched}).value(nil, text)
-		return masked
+	text := bytes.TrimSpace(b.Text)
+	if b.Kind != bodies.KindJSON || text[0] != '{' && text[0] != '[' {
+		return nil
 	}
-	return nil
+	// A short text in GBK can pass for UTF-8, in which a Chinese field name would not match its rule.
+	if b.Encoding == "" && b.Type == "" && charset.MayBeGBK(text) {
+		if other := charset.FromGBK(text); r.countMatches(other) > r.countMatches(text) {
+			text = other
+		}
+	}
+	masked, _ := (&jsonMasker{paths: r.paths, matched: matched}).value(nil, text)
+	return masked
+}
+
+// countMatches returns how often the rule's fields occur in a valid JSON text.
+func (r *Rule) countMatches(text []byte) (n int) {
+	(&jsonMasker{paths: r.paths, matched: func(int) { n++ }}).value(nil, text)
+	return n
 }

@@ -54,6 +54,15 @@ func TestTopicTail(t *testing.T) {
 		last.Messages[1].Text != strings.Repeat("ü", messages.TailTextBytes/2) || len(last.Messages[0].ID) != 32 {
 		t.Errorf("%+v", last)
 	}
+	// The preview of this GBK body ends in the middle of a character.
+	c.broker.store(147, 47, 0, []byte("a"+strings.Repeat("\xd5\xc5", messages.TailTextBytes)))
+	c.broker.topics["orders"] = inspect.Topic{Name: "orders", Queues: []inspect.Queue{{Broker: "broker-a", Max: 48}}}
+	if gbk := tail("?after=" + last.Next); len(gbk.Messages) != 1 || gbk.Messages[0].Text != "a"+strings.Repeat("张", messages.TailTextBytes/2-1) {
+		t.Errorf("%+v", gbk)
+	}
+	if b := messages.DisplayBody(c.broker.stored[147], nil); b.Encoding != "GBK" || !strings.HasPrefix(b.Text, "a张") || b.Hex[:6] != "61d5c5" {
+		t.Errorf("got %s %.10q, hex %.6s", b.Encoding, b.Text, b.Hex)
+	}
 	wantProblem(t, c.get(t, "/api/v1/topics/orders/tail?after=x"), 400, "after")
 	wantProblem(t, c.get(t, "/api/v1/topics/none/tail"), 404, "none")
 }

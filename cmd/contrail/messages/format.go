@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
+	"github.com/contrailmq/contrail/ui/bodies/charset"
 )
 
 // FormatHelp lists the directives that --format accepts.
@@ -104,7 +105,9 @@ func (p *printer) appendPart(b []byte, at formatPart, m *client.Message, body []
 	switch at.field {
 	case 'b':
 		value = body
-		if p.terminal && !readable(body) {
+		if p.terminal && charset.IsGBK(body) {
+			value = charset.FromGBK(body)
+		} else if p.terminal && !readable(body) {
 			return fmt.Appendf(b, "(binary, %s)", format.Plural(len(body), "byte"))
 		}
 	case 'k':

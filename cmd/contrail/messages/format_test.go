@@ -30,6 +30,21 @@ func TestPrintDecompressesBody(t *testing.T) {
 	}
 }
 
+// Only a terminal gets the decoded text. Files and pipes get the original bytes.
+func TestPrintGBK(t *testing.T) {
+	const body = "\xd5\xc5\xc8\xfd" // from iconv
+	v := message.View(message.Append(nil, &message.Draft{Topic: []byte("orders"), Body: []byte(body)}))
+	onlyBody := []formatPart{{field: 'b'}}
+	for want, p := range map[string]*printer{"张三": {parts: onlyBody, terminal: true}, body: {parts: onlyBody},
+		`"bodyBase64":"1cXI/Q=="`: {terminal: true}} {
+		var out strings.Builder
+		p.out = &out
+		if err := p.print(&client.Message{View: v}); err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, %v; want %q", &out, err, want)
+		}
+	}
+}
+
 func TestReadable(t *testing.T) {
 	if readable([]byte("a\x00")) || readable([]byte("\xff")) || !readable([]byte("Zürich\x1b")) {
 		t.Error("readable does not distinguish text from binary data")

@@ -60,6 +60,7 @@ func compileCondition(source string) (cel.Program, error) {
 type subject struct {
 	v    message.View
 	body *bodies.Body
+	hint gbkHint
 
 	values   map[string]any
 	usedBody bool // whether the condition used the body or its text
@@ -78,11 +79,11 @@ func (s *subject) ResolveName(name string) (any, bool) {
 	switch run := s.v.Properties(); name {
 	case "body":
 		s.usedBody = true
-		if value, ok = parseJSON(decoded(s.body)); !ok || s.body.Truncated || s.body.Err != nil {
+		if value, ok = parseJSON(s.hint.text(s.body)); !ok || s.body.Truncated || s.body.Err != nil {
 			s.notJSON, value = true, types.NewErr("the body is not JSON")
 		}
 	case "text":
-		s.usedBody, value = true, strings.ToValidUTF8(string(decoded(s.body)), "\uFFFD")
+		s.usedBody, value = true, strings.ToValidUTF8(string(s.hint.text(s.body)), "\uFFFD")
 	case "properties":
 		value = message.PropertyMap(run)
 	case "tag":

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"cel.dev/cel-go/cel"
 
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/bodies/charset"
 )
 
 // A Query says which messages to find. A message must contain Text and meet Condition, if they are not empty.
@@ -23,14 +25,17 @@ type Query struct {
 type Matcher struct {
 	finder    *finder     // nil without text
 	condition cel.Program // nil without a condition
-	decoder   bodies.Decoder
-	body      bodies.Body // of the current message
-	values    map[string]any
+	// Hints from the text and from the condition.
+	textHint, conditionHint gbkHint
+
+	decoder bodies.Decoder
+	body    bodies.Body // of the current message
+	values  map[string]any
 }
 
 // NewMatcher compiles a query. It fails if the condition is invalid.
 func NewMatcher(q Query) (m *Matcher, err error) {
-	m = &Matcher{values: map[string]any{}}
+	m = &Matcher{values: map[string]any{}, textHint: newGBKHint(q.Text), conditionHint: newGBKHint(q.Condition)}
 	if q.Text != "" {
 		m.finder = newFinder(q.Text, q.MatchCase)
 	}
@@ -56,14 +61,12 @@ const conditionWork = 20
 func (m *Matcher) match(ctx context.Context, v message.View, schema *bodies.Schema) (out verdict) {
 	m.body = m.decoder.Convert(v, schema)
 	b := &m.body
-	in, at, size := decoded(b), 0, 0
-	out.work = len(v) + len(in) + conditionWork*len(b.Text)
+	out.work = len(v) + len(decoded(b)) + conditionWork*len(b.Text)
+	var in []byte
+	at, size := 0, 0
 	if m.finder != nil {
 		size = len(m.finder.text)
-		if in, at = m.finder.find(in); at < 0 && b.UnknownFields {
-			in, at = m.finder.find(b.Plain)
-		}
-		if at < 0 {
+		if in, at = m.find(b); at < 0 {
 			out.gap = bodyGap(b)
 			return out
 		}
@@ -74,13 +77,35 @@ func (m *Matcher) match(ctx context.Context, v message.View, schema *bodies.Sche
 			return out
 		}
 	}
+	if m.finder == nil {
+		in = m.conditionHint.text(b)
+	}
 	out.matches, out.excerpt = true, excerpt(in, at, size)
 	return out
 }
 
+// find returns a form of the body, and the offset of the query's text in it or -1.
+func (m *Matcher) find(b *bodies.Body) (in []byte, at int) {
+	in, at = m.finder.find(decoded(b))
+	if b.Type != "" {
+		if at < 0 && b.UnknownFields {
+			return m.finder.find(b.Plain)
+		}
+		return in, at
+	}
+	// A match must be checked too, because the second byte of a GBK character can be an ASCII letter.
+	if at < 0 && !m.textHint.mayFindMore(b.Plain) || !m.textHint.isGBK(b.Plain) {
+		return in, at
+	}
+	if in, at = m.finder.find(charset.FromGBK(b.Plain)); at < 0 && utf8.Valid(b.Plain) { // it may be UTF-8 after all
+		return m.finder.find(b.Plain)
+	}
+	return in, at
+}
+
 func (m *Matcher) meetsCondition(ctx context.Context, v message.View) (ok bool, gap, detail string) {
 	clear(m.values)
-	s := subject{v: v, body: &m.body, values: m.values}
+	s := subject{v: v, body: &m.body, hint: m.conditionHint, values: m.values}
 	ok, err := evaluate(ctx, m.condition, &s)
 	switch {
 	case ok:

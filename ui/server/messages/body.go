@@ -112,6 +112,7 @@ func DisplayBody(v message.View, schema *bodies.Schema) api.Body {
 	b.Compression, b.Truncated, b.Bytes = v.Compression(), d.Truncated, len(d.Plain)
 	b.Hex = hex.EncodeToString(d.Plain[:min(len(d.Plain), maxHexBytes)])
 	b.Kind, b.Text, b.ProtobufType, b.UnknownFields = d.Kind, string(d.Text), d.Type, d.UnknownFields
+	b.Encoding = d.Encoding
 	b.Error, b.SchemaError = call.CauseText(d.Err), call.CauseText(d.SchemaErr)
 	return b
 }

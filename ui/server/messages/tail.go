@@ -167,11 +167,8 @@ func tailLine(v message.View, broker string, schema *bodies.Schema) api.TailedLi
 			plain, cut = b.Text[:min(len(b.Text), TailTextBytes)], len(b.Text) > TailTextBytes
 		}
 	}
-	if cut {
-		plain = bodies.TrimPartialRune(plain)
-	}
-	if err == nil && bodies.IsText(plain) {
-		l.Kind, l.Text = "text", string(plain)
+	if kind, text, _ := bodies.Classify(plain, cut); err == nil && kind != bodies.KindBinary {
+		l.Kind, l.Text = "text", string(text)
 	}
 	return l
 }

@@ -26,8 +26,9 @@ describe('editing a dead letter', () => {
         body('a\rb'),
         body('', { kind: 'binary' }),
         body('a', { truncated: true }),
+        body('张三', { encoding: 'GBK' }),
       ].map(editableText),
-    ).toEqual(['a\nb', 'a\nb\n', undefined, undefined, undefined, undefined])
+    ).toEqual(['a\nb', 'a\nb\n', undefined, undefined, undefined, undefined, undefined])
   })
   it('returns only the changed fields', () => {
     const b = body('a\r\nb')

@@ -18,7 +18,8 @@ export function lineEnd(text: string): string | undefined {
 /** Returns the body as text, or undefined if editing it in a textarea would alter its bytes. */
 export function editableText(b: Body): string | undefined {
   const end = lineEnd(b.text)
-  return b.kind === 'binary' || b.truncated || b.error || end === undefined ? undefined : b.text.replaceAll(end, '\n')
+  const isUTF8 = b.kind !== 'binary' && !b.encoding // edited text is sent as UTF-8
+  return !isUTF8 || b.truncated || b.error || end === undefined ? undefined : b.text.replaceAll(end, '\n')
 }
 
 export const initialEdit = (d: { tags?: string; keys?: string }, b: Body): Edit => ({

@@ -93,6 +93,7 @@ function BodyView({ id, topic, body: b, position }: { id: string; topic?: string
         <span>{t.lifecycle.bodySize(bytes(b.bytes), bytes(b.storedBytes))}</span>
         {b.compression && <span>{t.lifecycle.compressed(b.compression)}</span>}
         {b.protobufType && <span>{t.bodies.decodedAs(b.protobufType)}</span>}
+        {b.encoding && <span>{t.bodies.decodedAs(b.encoding)}</span>}
         {b.unknownFields && <span className="warn">! {t.bodies.unknownFields}</span>}
         {b.schemaError && (
           <span className="warn">

@@ -1,0 +1,76 @@
+package search
+
+import (
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// These texts were encoded with iconv.
+const (
+	zhangSan = "\xd5\xc5\xc8\xfd" // 张三
+	bing     = "\x95\x5c"         // 昞, which ends in a backslash
+	shang    = "\x81\x41"         // 丄, which ends in an A
+	kunZhe   = "\x88\xd2\x86\xb4" // 堃喆, which are both rare
+	xieXie   = "\xd0\xbb\xd0\xbb" // 谢谢, which is лл in UTF-8
+	qianQian = "\xc7\xae\xd9\xbb" // 钱倩, which is valid UTF-8 too
+)
+
+func TestMatchGBK(t *testing.T) {
+	const order = `{"buyer":"` + zhangSan + bing + `","note":"` + shang + `-1 \u674e","n":7}`
+	const decodedOrder = `{"buyer":"张三昞","note":"丄-1 \u674e","n":7}`
+	for _, c := range []struct {
+		q          Query
+		body, want string // want is the excerpt, or empty if there is no match
+	}{
+		{Query{Text: "张三"}, order, decodedOrder},
+		{Query{Text: "三"}, order, decodedOrder},
+		{Query{Text: `BUYER":"张`}, order, decodedOrder},
+		{Query{Text: "note"}, order, decodedOrder},
+		{Query{Text: "李"}, order, `{"buyer":"张三昞","note":"丄-1 李","n":7}`},
+		{Query{Text: "张四"}, order, ""},
+		{Query{Text: "湃"}, order, ""},   // C5 C8, the middle of 张三
+		{Query{Text: "A-1"}, order, ""}, // the end of 丄
+		{Query{Text: "，"}, zhangSan + "\xa3\xac", "张三，"},
+		{Query{Text: "堃喆"}, kunZhe, "堃喆"},
+		{Query{Text: "喆"}, kunZhe, "堃喆"},
+		{Query{Text: "谢谢"}, xieXie, "谢谢"},
+		{Query{Text: "钱倩"}, "name=" + qianQian, "name=钱倩"},
+		{Query{Text: "лл"}, xieXie, "лл"},
+		{Query{Text: "谢"}, xieXie, ""},
+		{Query{Text: "谢谢"}, "аллея", ""},
+		{Query{Text: "ƽ"}, "\xc6\xbd\xcc\xa8", "\xc6\xbd\xcc\xa8"},
+		{Query{Text: "张三"}, "1\x01" + zhangSan + "\x01", "1·张三·"},
+		{Query{Text: "张"}, "1\x01" + zhangSan + "\x01", ""},
+		{Query{Text: "张三"}, "张三丰\xb0", "张三丰·"},
+		{Query{Condition: `body.buyer == "张三昞"`}, order, decodedOrder},
+		{Query{Condition: `body.n == 7 && size(body.buyer) == 3`}, order, decodedOrder},
+		{Query{Condition: `body.buyer != "张三昞"`}, order, ""},
+		{Query{Condition: `text.contains("堃喆")`}, kunZhe, "堃喆"},
+		{Query{Condition: `body.a == "谢谢"`}, `{"a":"` + xieXie + `"}`, `{"a":"谢谢"}`},
+	} {
+		for _, v := range []message.View{plain(c.body), compressed(c.body)} {
+			got := matcher(t, c.q).match(t.Context(), v, nil)
+			if e := got.excerpt; got.matches != (c.want != "") || got.gap != "" || e.Before+e.Match+e.After != c.want {
+				t.Errorf("%+v in %q: got %+v, want %q", c.q, c.body, got, c.want)
+			}
+		}
+	}
+	got := matcher(t, Query{Text: "张三"}).match(t.Context(), plain("a"+zhangSan+bing), nil)
+	if want := (api.Excerpt{Before: "a", Match: "张三", After: "昞"}); got.excerpt != want {
+		t.Errorf("got %+v, want %+v", got.excerpt, want)
+	}
+}
+
+// A search does not convert UTF-8, whether or not the text is there.
+func TestUTF8IsNotConverted(t *testing.T) {
+	v := plain(`{"buyer":"李四","city":"Zürich"}`)
+	for _, text := range []string{"张三", "李四", "Genève", "absent", "buyer"} {
+		m := matcher(t, Query{Text: text})
+		m.body = m.decoder.Convert(v, nil)
+		if n := testing.AllocsPerRun(10, func() { m.find(&m.body) }); n > 0 {
+			t.Errorf("%s: %v allocations", text, n)
+		}
+	}
+}
