@@ -73,6 +73,10 @@ func (s *Store) migrate(ctx context.Context) error {
 	if err := s.avoidRebuilds(ctx); err != nil {
 		s.o.Log.Warn("cannot prepare the tables for DELETE FROM; use ALTER TABLE … DELETE on this server", "err", err)
 	}
+	if err := s.keepTokensInCloud(ctx); err != nil {
+		s.o.Log.Warn("cannot extend the deduplication window in ClickHouse Cloud; a write that is retried after a long outage can be "+
+			"stored twice", "err", err)
+	}
 	return s.updateTTL(ctx)
 }
 
@@ -83,6 +87,9 @@ func isMissing(err error) bool {
 
 // createDatabase creates the database and its table of applied migrations.
 func (s *Store) createDatabase(ctx context.Context) error {
+	if err := s.checkMacros(ctx); err != nil {
+		return err
+	}
 	if err := s.checkNoReplicaHas(ctx, migrationsTable); err != nil {
 		return err
 	}

@@ -59,6 +59,9 @@ func (s *Store) makeSchema(m *schemaRun) {
 	defer cancel()
 	err := s.learnSettings(ctx)
 	if err == nil {
+		err = s.detectCloud(ctx)
+	}
+	if err == nil {
 		err = s.checkShardCount(ctx)
 	}
 	if err == nil {

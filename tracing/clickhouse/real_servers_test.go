@@ -145,9 +145,51 @@ func TestServerGrants(t *testing.T) {
 				direct := open(t, o)
 				count(t, direct, "SELECT count() FROM clusterAllReplicas('sharded', system.tables) WHERE getMacro('shard') != ''")
 				count(t, direct, "SELECT count() FROM system.clusters")
+				count(t, direct, "SELECT count() FROM system.macros, system.server_settings, system.databases")
 				mustExec(t, direct, "%s", strings.Replace(createDistributed(&direct.o, "messages", "(id String)"), onCluster(&o), "", 1))
 			}
 		})
+	}
+}
+
+// TestServerMacros compares checkMacros with what real servers say when they get a replicated table. They have no Keeper, so
+// creating the tables fails in any case.
+func TestServerMacros(t *testing.T) {
+	grants := []string{"GRANT ALL ON contrail.*", "GRANT SELECT ON system.macros"}
+	addrs := enginetest.NewServersWith(t, [2]string{"", "<macros><host>h2</host></macros>" +
+		"<default_replica_path>/t/{database}/{table}</default_replica_path><default_replica_name>{host}</default_replica_name>"},
+		enginetest.User{Name: "noMacros", Grants: grants[:1]}, enginetest.User{Name: "noSettings", Grants: grants})
+	bare, custom := addrs[0], addrs[1]
+	cluster := func(addr, user string) *Reader {
+		return open(t, Options{Addr: addr, User: user, Cluster: "main", KeepFor: testKeepFor})
+	}
+
+	for _, addr := range []string{bare, custom + "," + bare} {
+		s := cluster(addr, "")
+		want := "ClickHouse server " + bare + " lacks macros that replicated tables need: define replica and shard"
+		if err := s.Ready(t.Context()); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), custom) {
+			t.Errorf("%s: got %v, want %q", addr, err, want)
+		}
+		if count(t, s, "SELECT count() FROM system.databases WHERE name = 'contrail'") > 0 {
+			t.Errorf("%s: the database was created", addr)
+		}
+	}
+	// A user who cannot see the server's settings is not stopped, because they may be custom ones.
+	for name, s := range map[string]*Reader{"custom": cluster(custom, ""), "noMacros": cluster(custom, "noMacros"),
+		"noSettings": cluster(custom, "noSettings")} {
+		if err := s.checkMacros(t.Context()); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+
+	for addr, wantMissing := range map[string]bool{bare: true, custom: false} {
+		s := cluster(addr, "")
+		mustExec(t, s, "CREATE DATABASE probe")
+		err := s.exec(t.Context(), "CREATE TABLE probe.t UUID '7a60522e-10d8-45e7-bb12-e3ec0c7b365b' (x UInt8)"+
+			" ENGINE = ReplicatedMergeTree ORDER BY x")
+		if got := err != nil && strings.Contains(err.Error(), "No macro"); got != wantMissing {
+			t.Errorf("%s: got %v", addr, err)
+		}
 	}
 }
 

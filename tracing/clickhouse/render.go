@@ -130,6 +130,9 @@ const (
 	dedupSeconds = 7 * 24 * 3600
 )
 
+var replicatedWindow = fmt.Sprintf("replicated_deduplication_window = %d, replicated_deduplication_window_seconds = %d",
+	dedupBlocks, dedupSeconds)
+
 // functions returns the template functions: clauses that differ between a single server and a
 // cluster, and expressions that several statements share.
 func functions(o *Options) template.FuncMap {
@@ -180,8 +183,7 @@ func functions(o *Options) template.FuncMap {
 // window returns the settings for how many deduplication tokens a table remembers.
 func window(o *Options) string {
 	if o.Cluster != "" {
-		return fmt.Sprintf("replicated_deduplication_window = %d, replicated_deduplication_window_seconds = %d",
-			dedupBlocks, dedupSeconds)
+		return replicatedWindow
 	}
 	return fmt.Sprintf("non_replicated_deduplication_window = %d", dedupBlocks)
 }

@@ -84,6 +84,7 @@ type transport struct {
 	servers *servers // nil if there is only one server
 	header  string   // Options.OwnHeader
 	created time.Time
+	isCloud func() bool // may be nil
 }
 
 func (t transport) RoundTrip(r *http.Request) (resp *http.Response, err error) {
@@ -99,6 +100,9 @@ func (t transport) RoundTrip(r *http.Request) (resp *http.Response, err error) {
 		case ctx.Value(queryKey{}) != nil:
 			r.Header.Set(trail.QueryKindHeader, trail.OtherQuery)
 		}
+	}
+	if t.isCloud != nil && t.isCloud() {
+		r = readConsistently(r)
 	}
 	if t.servers == nil {
 		resp, err = t.RoundTripper.RoundTrip(r)

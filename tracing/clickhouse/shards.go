@@ -63,20 +63,14 @@ func (s *Store) checkShardMacros(ctx context.Context) error {
 		shard       int
 	}
 	var all []*server
-	var wg sync.WaitGroup
 	for shard, addrs := range s.o.shards() {
 		for _, addr := range addrs {
-			one := &server{addr: addr, shard: shard}
-			all = append(all, one)
-			wg.Go(func() {
-				if conn, err := clickhouse.Open(s.o.driverOptions([]string{addr})); err == nil {
-					defer conn.Close()
-					one.macro, _ = shardName(ctx, conn)
-				}
-			})
+			all = append(all, &server{addr: addr, shard: shard})
 		}
 	}
-	wg.Wait()
+	s.onEachServer(slices.Concat(s.o.shards()...), func(i int, conn driver.Conn) {
+		all[i].macro, _ = shardName(ctx, conn)
+	})
 	all = slices.DeleteFunc(all, func(one *server) bool { return one.macro == "" })
 	for i, a := range all {
 		for _, b := range all[i+1:] {
@@ -91,6 +85,20 @@ func (s *Store) checkShardMacros(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// onEachServer calls f concurrently with a connection to each of addrs, and waits.
+func (s *Store) onEachServer(addrs []string, f func(i int, conn driver.Conn)) {
+	var wg sync.WaitGroup
+	for i, addr := range addrs {
+		wg.Go(func() {
+			if conn, err := clickhouse.Open(s.o.driverOptions([]string{addr})); err == nil {
+				defer conn.Close()
+				f(i, conn)
+			}
+		})
+	}
+	wg.Wait()
 }
 
 // shardName returns a server's shard macro, which is part of the Keeper path of its replicated tables.

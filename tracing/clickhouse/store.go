@@ -29,6 +29,7 @@ type Store struct {
 	servers     *servers      // nil if there is only one
 	shards      []*Store      // the stores that write to each shard; nil unless the cluster is sharded
 	isShard     bool          // whether this is one of another store's shards
+	isCloud     atomic.Bool   // whether the server is ClickHouse Cloud
 	migrations  []migration
 	columns     []string // that the migrations must create
 	views       migration
@@ -115,7 +116,7 @@ func newStore(o Options, addrs []string) (s *Store, err error) {
 		options.DialStrategy = s.servers.dial
 	}
 	options.TransportFunc = func(t *http.Transport) (http.RoundTripper, error) {
-		return transport{t, s.servers, o.OwnHeader, time.Now()}, nil
+		return transport{t, s.servers, o.OwnHeader, time.Now(), s.isCloud.Load}, nil
 	}
 	s.conn, err = clickhouse.Open(options)
 	if err != nil {

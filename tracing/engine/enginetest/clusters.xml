@@ -5,6 +5,7 @@
 -->
 <clickhouse>
   <tcp_port>9000</tcp_port>
+  <macros><shard>1</shard><replica>r1</replica></macros>
   <remote_servers>
     <sharded>
       <shard><replica><host>127.0.0.1</host><port>9000</port></replica></shard>

@@ -63,7 +63,7 @@ func Servers(t testing.TB) [2]string {
 }
 
 func startServers() error {
-	servers.once.Do(func() { servers.err = servers.start("") })
+	servers.once.Do(func() { servers.err = servers.start(defaultMacros, "") })
 	return servers.err
 }
 
@@ -76,6 +76,12 @@ type User struct {
 // NewServers is like Servers, but starts servers that have more users, and stops them when the test ends.
 func NewServers(t testing.TB, users ...User) [2]string {
 	t.Helper()
+	return NewServersWith(t, defaultMacros, users...)
+}
+
+// NewServersWith is like NewServers, but each server has the given XML in its configuration, in place of its macros.
+func NewServersWith(t testing.TB, settings [2]string, users ...User) [2]string {
+	t.Helper()
 	var config string
 	for _, u := range users {
 		config += fmt.Sprintf("<%[1]s><password>%[2]s</password><grants><query>%[3]s</query></grants></%[1]s>", u.Name,
@@ -83,7 +89,7 @@ func NewServers(t testing.TB, users ...User) [2]string {
 	}
 	p := &pair{}
 	t.Cleanup(p.stop)
-	if err := p.start(config); err != nil {
+	if err := p.start(settings, config); err != nil {
 		t.Fatal(err)
 	}
 	return p.addrs
@@ -94,12 +100,15 @@ const (
 <networks><ip>127.0.0.1</ip></networks></default>%s</users></clickhouse>`
 	serverConfig = `<clickhouse><listen_host>127.0.0.1</listen_host><http_port>%[2]d</http_port><tcp_port>%[3]d</tcp_port>
 <path>%[1]s/data/</path><users_config>%[1]s/users.xml</users_config>
-<macros><shard>%[4]d</shard><replica>r%[4]d</replica></macros>
+%[4]s
 <remote_servers><sharded>%[5]s%[6]s</sharded><degraded>%[5]s%[7]s</degraded></remote_servers></clickhouse>`
 	shardConfig = `<shard><replica><host>%s</host><port>%d</port></replica></shard>`
 )
 
-func (p *pair) start(users string) error {
+var defaultMacros = [2]string{"<macros><shard>1</shard><replica>r1</replica></macros>",
+	"<macros><shard>2</shard><replica>r2</replica></macros>"}
+
+func (p *pair) start(settings [2]string, users string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
 	library, err := engine.FetchRelease(ctx, serverVersion, serverSHA512)
@@ -108,7 +117,7 @@ func (p *pair) start(users string) error {
 	for i := 0; err == nil && i < len(p.addrs); i++ {
 		p.addrs[i] = fmt.Sprint("127.0.0.1:", ports[i])
 		err = p.startServer(library, fmt.Sprintf(usersConfig, users), func(dir string) string {
-			return fmt.Sprintf(serverConfig, dir, ports[i], ports[2+i], i+1, fmt.Sprintf(shardConfig, "127.0.0.1", ports[2]),
+			return fmt.Sprintf(serverConfig, dir, ports[i], ports[2+i], settings[i], fmt.Sprintf(shardConfig, "127.0.0.1", ports[2]),
 				fmt.Sprintf(shardConfig, "127.0.0.1", ports[3]), fmt.Sprintf(shardConfig, "no..server", ports[3]))
 		})
 	}
