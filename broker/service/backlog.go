@@ -62,7 +62,7 @@ func (s *Inspect) addBacklog(g *inspect.Group, config *catalog.Group) (topics []
 	g.Queues = slices.Grow(g.Queues, len(saved))
 	for _, t := range topics {
 		if t != parent {
-			s.groupTopic(g, t)
+			s.groupTopic(g, config, t)
 		}
 	}
 	if parent != "" {
@@ -160,7 +160,7 @@ func (s *Inspect) groupTopics(g *inspect.Group, saved []offset.Saved) []string {
 
 // groupTopic adds the group's queues of one topic. A queue that is no longer readable is added only if it holds a
 // backlog.
-func (s *Inspect) groupTopic(g *inspect.Group, topic string) {
+func (s *Inspect) groupTopic(g *inspect.Group, config *catalog.Group, topic string) {
 	e, ok := s.store.Catalog.Topic(topic)
 	if !ok {
 		return
@@ -185,7 +185,7 @@ func (s *Inspect) groupTopic(g *inspect.Group, topic string) {
 			row.Min, row.Max, _ = q.Bounds()
 		}
 		if q != nil && !unsubscribed {
-			s.countBacklog(g, &row, k, q)
+			s.countBacklog(g, config, &row, q)
 			if priorities && row.Lag > row.InFlight {
 				row.ReadySince = s.readySince(k, q)
 			}
@@ -245,13 +245,14 @@ func (s *Inspect) groupLites(g *inspect.Group, parent string) {
 	}
 }
 
-// countBacklog counts the messages of a queue that a group has not acknowledged, and how many of
+// countBacklog counts the messages of a queue that a group wants and has not acknowledged, and how many of
 // them are in flight. Every backlog figure is derived from it. A broadcast group has no backlog
 // here, because its clients store their own offsets.
-func (s *Inspect) countBacklog(g *inspect.Group, row *inspect.GroupQueue, k offset.Key, q *queue.Queue) {
+func (s *Inspect) countBacklog(g *inspect.Group, config *catalog.Group, row *inspect.GroupQueue, q *queue.Queue) {
 	if g.Model == "BROADCASTING" {
 		return
 	}
+	k := offset.Key{Group: g.Name, Topic: row.Topic, QueueID: row.QueueID}
 	at := row.Committed
 	if at < 0 {
 		begin, known := s.offsets.startOffset(g.Name, q)
@@ -261,42 +262,74 @@ func (s *Inspect) countBacklog(g *inspect.Group, row *inspect.GroupQueue, k offs
 		at = begin
 	}
 	at = max(at, row.Min)
-	// Messages from offset ready onward have not been delivered yet.
-	ready := max(at, row.LastPullOff)
+	var filter *core.Filter
+	if at < row.Max {
+		filter = s.backlogFilter(g, config, k)
+	}
+	tags := s.tagCounters.of(k, q, filter, row.Max-at)
+	tags.keepFrom(at)
+
+	var oldest, ready int64 // the offsets of the first unacknowledged message and of the first undelivered one
 	if popped, ok := s.store.Deliveries.Get(delivery.Key(k)); ok && (popped.InFlight > 0 || popped.ByKey) {
-		row.InFlight, row.Next, ready = int64(popped.InFlight), popped.Next, max(popped.Next, row.Min)
-		row.Lag = max(0, row.Max-max(popped.Next, row.Min)) + row.InFlight
-		row.ByKey, row.Overtaken = popped.ByKey, min(popped.Waiting, max(0, popped.Next-row.Min))
-		if row.Overtaken > 0 {
-			row.Lag, ready = row.Lag+row.Overtaken, max(popped.FirstWaiting, row.Min)
-		}
-		if popped.LookAheadFull {
-			row.Blocked = inspect.LookAheadLimit
-		} else if popped.ByKey && popped.InFlight >= delivery.DefaultMaxInFlight {
-			row.Blocked = inspect.InFlightLimit
+		oldest, ready = at, countPopped(row, &popped, tags)
+		if row.Filtered > 0 && row.InFlight+row.Overtaken == 0 {
+			oldest = ready
 		}
 	} else {
-		row.Lag, row.ByKey = max(0, row.Max-at), row.Committed == row.Max && s.store.Deliveries.ByKey(delivery.Key(k))
-		row.InFlight = min(max(0, row.LastPullOff-at), row.Lag)
+		oldest, ready = countPulled(row, at, tags)
+		row.ByKey = row.Committed == row.Max && s.store.Deliveries.ByKey(delivery.Key(k))
 	}
 	if row.Lag == 0 {
 		return
 	}
 	g.LagMessages += row.Lag
-	s.oldest(&row.OldestWaiting, q, at)
-	if at >= row.Max { // only expired messages are in flight
+	s.oldest(&row.OldestWaiting, q, oldest)
+	if oldest >= row.Max { // only expired messages are in flight
 		_, _, row.OldestWaiting = q.Bounds()
 	}
 	if row.ByKey {
-		at = -1 // the first message may be a healthy one
+		oldest = -1 // the first message may be a healthy one
 	}
-	row.Head = s.head(k, row, q, at)
+	row.Head = s.head(k, row, q, oldest)
 	if at := row.OldestWaiting; at > 0 && (g.OldestWaiting == 0 || at < g.OldestWaiting) {
 		g.OldestWaiting = at
 	}
 	if ready < row.Max {
 		s.oldest(&g.OldestReady, q, ready)
 	}
+}
+
+// countPulled counts the backlog that starts at offset at. A pull for an offset shows that the messages before it were
+// delivered. It returns the offsets of the first unacknowledged message and of the first undelivered one.
+func countPulled(row *inspect.GroupQueue, at int64, tags *tagCounter) (oldest, ready int64) {
+	pulled := max(at, min(row.LastPullOff, row.Max))
+	delivered, waiting := tags.count(at, pulled), tags.count(pulled, row.Max)
+	row.InFlight, row.Lag = delivered.messages, delivered.messages+waiting.messages
+	row.Filtered, row.Estimated = max(0, row.Max-at)-row.Lag, delivered.estimated || waiting.estimated
+	if delivered.messages > 0 {
+		return delivered.first, waiting.first
+	}
+	return waiting.first, waiting.first
+}
+
+// countPopped counts the backlog of a queue that has leases. The filter has already been applied to the messages before
+// popped.Next. It returns the offset of the first undelivered message.
+func countPopped(row *inspect.GroupQueue, popped *delivery.State, tags *tagCounter) (ready int64) {
+	next := max(popped.Next, row.Min)
+	waiting := tags.count(next, row.Max)
+	row.InFlight, row.Next, row.ByKey = int64(popped.InFlight), popped.Next, popped.ByKey
+	row.Overtaken = min(popped.Waiting, max(0, popped.Next-row.Min))
+	row.Lag = waiting.messages + row.InFlight + row.Overtaken
+	row.Filtered, row.Estimated = max(0, row.Max-next)-waiting.messages, waiting.estimated
+	if popped.LookAheadFull {
+		row.Blocked = inspect.LookAheadLimit
+	} else if popped.ByKey && popped.InFlight >= delivery.DefaultMaxInFlight {
+		row.Blocked = inspect.InFlightLimit
+	}
+	if row.Overtaken > 0 {
+		return max(popped.FirstWaiting, row.Min)
+	}
+	return waiting.first
 }
 
 // oldest sets *known to the store time of the message at offset, in Unix ms, if that is earlier or *known is 0. It
@@ -323,6 +356,9 @@ func (s *Inspect) head(k offset.Key, row *inspect.GroupQueue, q *queue.Queue, at
 		}
 	}
 	h.Behind = max(0, row.Max-h.Offset-1)
+	if row.Filtered > 0 {
+		h.Behind = min(h.Behind, row.Lag-1)
+	}
 	if row.ByKey {
 		h.Behind, h.AtLeast = int64(popped.SameKey), true
 		if h.Times == 0 {

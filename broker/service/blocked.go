@@ -99,7 +99,7 @@ func (s *Inspect) LiteQueue(group, parent string, id int32) (inspect.GroupQueue,
 	if c, ok := s.store.Offsets.Get(k); ok {
 		row.Committed, row.LastCommit, row.Client = c.Offset, c.AtMicros/1000, c.Client
 	}
-	s.countBacklog(&g, &row, k, q)
+	s.countBacklog(&g, &config, &row, q)
 	if s.store.Leads() && !s.lites.HasSubscriber(group, parent, l.Name) {
 		row.Blocked = inspect.LiteUnsubscribed
 	}

@@ -168,7 +168,8 @@ func (s *Inspect) count(name string, now int64) *countedGroup {
 		c.activeAt = max(c.activeAt, row.LastCommit)
 		c.notable = c.notable || row.Unsubscribed && row.Max > row.Committed
 		readsUnannounced := !g.Online && now-row.LastPull < core.ReadingFor.Milliseconds()
-		c.moving = c.moving || readsUnannounced || row.Head != nil || row.QueueID == inspect.AllLite
+		followsFilter := g.Online && row.Filtered > 0 // a heartbeat may change the subscription
+		c.moving = c.moving || followsFilter || readsUnannounced || row.Estimated || row.Head != nil || row.QueueID == inspect.AllLite
 	}
 	return c
 }

@@ -50,7 +50,7 @@ func changeAndCompare(t *testing.T, r *rand.Rand) {
 		action := r.IntN(20)
 		switch action {
 		case 0, 1, 2, 3:
-			send(t, s, c, header(topic, "a", queueID), strings.Repeat("x", r.IntN(12_000)))
+			send(t, s, c, header(topic, []string{"a", "b"}[step%2], queueID), strings.Repeat("x", r.IntN(12_000)))
 		case 4, 5:
 			s.Offsets.Commit(entry.Offset{Group: name, Topic: topic, QueueID: queueID, Offset: max(0, end-r.Int64N(2)), Client: conn.id}, nil)
 		case 6:

@@ -32,6 +32,7 @@ type Inspect struct {
 	lites       *lite.Service
 	topics      atomic.Pointer[topicList]
 	snapshot    groupSnapshot
+	tagCounters tagCounters
 }
 
 // Node describes this process. The caller adds the frontends' figures, such as connection counts.

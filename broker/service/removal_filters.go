@@ -1,8 +1,6 @@
 package service
 
 import (
-	"slices"
-
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -35,29 +33,15 @@ func (s *Service) sieveOf(g *inspect.Group, topic string, queues []*queue.Queue)
 			current = current || p.Term == s.store.Shard.Term()
 		}
 	}
-	for _, sub := range s.declaredSubscriptions(g) {
-		if sub.Topic == topic {
-			f, _ := s.store.Filters.Of(sub.Type, sub.Expression) // nil if it is invalid
-			filters = append(filters, f)
-		}
-	}
-	if !current || slices.ContainsFunc(filters, func(f *core.Filter) bool { return !f.SameTags(filters[0]) }) {
+	if !current {
 		return &sieve{}
 	}
-	return &sieve{filter: filters[0], rowsLeft: maxSievedRows}
-}
-
-// declaredSubscriptions returns the subscriptions of a group's consumers and of its settings.
-func (s *Service) declaredSubscriptions(g *inspect.Group) []inspect.Subscription {
-	all := slices.Clone(g.Subscriptions)
-	for _, m := range g.Members {
-		all = append(all, m.Subscriptions...)
-	}
 	settings, _ := s.Admin.Group(g.Name)
-	for _, sub := range settings.SubscriptionDataSet {
-		all = append(all, inspect.Subscription{Topic: sub.Topic, Type: sub.ExpressionType, Expression: sub.Expression})
+	agreed := agreedTags(append(filters, declaredFilters(s.store, g, &settings, topic)...))
+	if agreed == nil {
+		return &sieve{}
 	}
-	return all
+	return &sieve{filter: agreed, rowsLeft: maxSievedRows}
 }
 
 // unwanted returns the offsets in [from, end) whose tags the group rejects. It leaves out those that it cannot read.

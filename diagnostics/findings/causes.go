@@ -362,7 +362,8 @@ func (g *group) explainBacklog(f *Finding, asked []*consumer) {
 		return // no cause is given without the rates, which need a full window
 	}
 	in, out, usual := g.rate(arrived), g.rate(settled), g.Arrivals.usual()
-	f.note("rates", g.page(queuesTab), "in", in, "out", out, "usualIn", usual, "period", window)
+	wanted := 1 - g.unwantedShare()
+	f.note("rates", g.page(queuesTab), "in", wanted*in, "out", wanted*out, "usualIn", wanted*usual, "period", window)
 	behind, remaining := in > keepingUp*out, g.catchingUp()
 	shrinking := remaining > 0 && f.Backlog > 0
 

@@ -26,7 +26,7 @@ func (g *group) successes(q *queue, ackedOnly bool) int64 {
 		return flow.Acknowledged
 	}
 	passed := flow.Settled - q.uncommitted - flow.Filtered - flow.Retried
-	q.uncommitted = min(max(0, -passed), q.row.Unacknowledged)
+	q.uncommitted = min(max(0, -passed), q.row.Unacknowledged+q.row.Unwanted)
 	if ackedOnly {
 		return flow.Acknowledged
 	}

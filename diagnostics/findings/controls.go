@@ -206,7 +206,7 @@ func (g *group) describeLimit() *Finding {
 	if g.rampingUp() {
 		f.note("ramping-up", queues, "allowed", l.Allowed)
 	}
-	if in, d := g.rate(arrived), g.deadline(); in >= l.PerSecond && g.complete(window) {
+	if in, d := g.workRate(arrived), g.deadline(); in >= l.PerSecond && g.complete(window) {
 		f.note("above-limit", queues, "in", in, "period", window)
 		if d.Source != Idle && age > span(0, d.WaitMicros) {
 			f.harms(missedDeadline, AlertLate)

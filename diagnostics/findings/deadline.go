@@ -48,7 +48,7 @@ func (g *group) catchingUp() time.Duration {
 	}) {
 		return 0
 	}
-	return duration(min(float64(g.backlog())/(out-in), time.Duration(1<<62).Seconds())).Round(time.Second) + time.Second
+	return duration(min(float64(g.unsettled())/(out-in), time.Duration(1<<62).Seconds())).Round(time.Second) + time.Second
 }
 
 // judge decides whether f, the finding about a consumer group's pace, is more than a warning. It raises f to a missed deadline
@@ -146,7 +146,7 @@ func (g *group) forecast(p *pace) time.Duration {
 		float64(in) <= keepingUp*float64(out) || g.rate(arrived) <= g.rate(settled) {
 		return 0
 	}
-	return duration(ratio(g.backlog(), out) * memory.Seconds()).Round(time.Second)
+	return duration(ratio(g.unsettled(), out) * memory.Seconds()).Round(time.Second)
 }
 
 // judgeFailures raises a finding about failures if they have made messages miss the deadline. An application may retry by

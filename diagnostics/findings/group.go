@@ -433,11 +433,38 @@ func (g *group) backlog() int64 {
 	return g.total(func(q *ledger.Queue) int64 { return q.Unacknowledged })
 }
 
+// unsettled returns the backlog together with the messages that the filter will skip. It has the unit of the flows arrived
+// and settled, which come from offsets.
+func (g *group) unsettled() int64 {
+	return g.total(func(q *ledger.Queue) int64 { return q.Unacknowledged + q.Unwanted })
+}
+
+// unwantedShare returns the part of the arriving messages that the group's tag filters reject. It is 0 for a group with an
+// SQL92 filter, whose backlog counts every message.
+func (g *group) unwantedShare() float64 {
+	usesSQL := g.state != nil && slices.ContainsFunc(g.state.Subscriptions, func(s inspect.Subscription) bool { return s.Type == "SQL92" })
+	if usesSQL {
+		return 0
+	}
+	skipped := g.flows.sum(func(b *groupBucket) int64 { return b.Filtered }) + g.unsettled() - g.backlog()
+	taken := g.flows.sum(func(b *groupBucket) int64 { return b.Delivered }) + g.backlog()
+	if skipped == 0 {
+		return 0
+	}
+	return ratio(skipped, skipped+taken)
+}
+
+// workRate returns the rate of arrived or settled without the messages that the group's tag filters reject.
+func (g *group) workRate(of func(*groupBucket) int64) float64 {
+	return g.rate(of) * (1 - g.unwantedShare())
+}
+
 // unfinished returns the number of messages that have neither succeeded nor been dead-lettered.
 func (g *group) unfinished() int64 {
 	n := g.retries.Scheduled
 	for _, q := range g.Queues {
-		n += max(0, q.row.Unacknowledged-q.uncommitted)
+		beyond := q.row.Unacknowledged + q.row.Unwanted - q.uncommitted // uncommitted includes filtered messages
+		n += max(0, min(beyond, q.row.Unacknowledged))
 	}
 	return n
 }

@@ -100,6 +100,8 @@ type Summary struct {
 	Unused string `json:"unused,omitempty"`
 	// Deadline is the longest that its messages should wait.
 	Deadline Deadline `json:"deadline"`
+	// Unwanted is the share of the arriving messages that the group's tag filters reject. The rates leave them out.
+	Unwanted float64 `json:"unwantedShare,omitempty"`
 	// Arrivals is the rate at which messages arrive for the group.
 	Arrivals float64 `json:"arrivalsPerSecond"`
 	// Completions is the rate at which the group's offsets advance.
@@ -161,8 +163,9 @@ type TopicSummary struct {
 }
 
 func (g *group) summary() Summary {
-	s := Summary{Deadline: g.deadline(), Unused: g.unused, Arrivals: g.rate(arrived), Completions: g.rate(settled),
-		UsualArrivals: g.Arrivals.usual(), UsualHoldMicros: duration(g.Hold.usual()).Microseconds()}
+	s := Summary{Deadline: g.deadline(), Unused: g.unused, Unwanted: g.unwantedShare(),
+		Arrivals: g.workRate(arrived), Completions: g.workRate(settled),
+		UsualArrivals: g.Arrivals.usual() * (1 - g.unwantedShare()), UsualHoldMicros: duration(g.Hold.usual()).Microseconds()}
 	s.Scheduled, s.Unfinished, s.UnfinishedMicros, s.Stopped = g.retries.Scheduled, g.unfinished(), g.unfinishedFor().Microseconds(), g.stopped()
 	for _, w := range g.Work {
 		s.Faltering = s.Faltering || w.Shortfall.Buckets >= minSamples && span(w.Shortfall.Since, g.now) < memory

@@ -91,3 +91,34 @@ func TestATagThatSucceedsInTheEndStaysQuiet(t *testing.T) {
 		}
 	}
 }
+
+// filterBacklog leaves one of every n waiting messages in the group's backlog.
+func filterBacklog(g *inspect.Group, n int64) {
+	g.LagMessages = 0
+	for i := range g.Queues {
+		q := &g.Queues[i]
+		q.Lag, q.Filtered = q.Lag/n, q.Lag-q.Lag/n
+		if g.LagMessages += q.Lag; q.Lag == 0 {
+			q.OldestWaiting = 0
+		}
+	}
+}
+
+func TestOtherTagsAreNotWork(t *testing.T) {
+	w := healthy(t)
+	w.online, w.rate, w.unchecked = nil, 100, true
+	w.state = func(g *inspect.Group) { filterBacklog(g, 10) }
+	w.run(20 * minute)
+	if s := w.analyzer.Report().Groups["billing"]; s.Arrivals < 9 || s.Arrivals > 11 || s.Completions != 0 {
+		t.Errorf("%.1f arrivals and %.1f completions a second, want 10 and 0", s.Arrivals, s.Completions)
+	}
+}
+
+func TestOtherTagsDoNotHarmAnOfflineGroup(t *testing.T) {
+	w := healthy(t)
+	w.online = nil
+	w.state = func(g *inspect.Group) { filterBacklog(g, 1<<40) }
+	if found := w.run(30 * minute); len(found) > 0 {
+		t.Errorf("%+v", found)
+	}
+}

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"math"
 	"slices"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -15,6 +16,8 @@ type Backlog struct {
 	Messages []int64 `json:"messages"`
 	// Unknown is the number of queues that are left out because their backlog is unknown.
 	Unknown int `json:"queuesUnknown"`
+	// Estimated reports that the group filters by tag, and that earlier values assume today's mix of tags.
+	Estimated bool `json:"estimated,omitempty"`
 }
 
 // BacklogOf computes the backlog at the end of each step, from each queue's end offset and the group's offset in it.
@@ -72,14 +75,32 @@ func firstSeen(snap *Snapshot) int64 {
 // onlyAcks reports whether there is no sign that a reset or a filter has changed the backlog of a topic's queue.
 func onlyAcks(snap *Snapshot, topic string, settled []trail.SettledStep) bool {
 	return !slices.ContainsFunc(settled, func(s trail.SettledStep) bool { return s.Jumped }) &&
-		!slices.ContainsFunc(snap.Group.Subscriptions, func(s inspect.Subscription) bool {
-			return s.Topic == topic && s.Expression != "*" && s.Expression != ""
-		})
+		!filters(&snap.Group, topic)
+}
+
+func filters(g *inspect.Group, topic string) bool {
+	return slices.ContainsFunc(g.Subscriptions, func(s inspect.Subscription) bool {
+		return s.Topic == topic && s.Expression != "*" && s.Expression != ""
+	})
+}
+
+// wantedShare returns the part of a queue's messages that the group's tag filter accepts. The trail has only offsets, so
+// the share comes from the present: from the backlog if that is long enough to tell, and otherwise from recent deliveries.
+func wantedShare(snap *Snapshot, q *inspect.GroupQueue) float64 {
+	const sample = 100
+	recent := snap.Diagnosis.Summary
+	switch {
+	case q.Unsettled() < sample && recent != nil && filters(&snap.Group, q.Topic):
+		return 1 - recent.Unwanted
+	case q.Filtered > 0:
+		return float64(q.Lag) / float64(q.Unsettled())
+	}
+	return 1
 }
 
 func (b *Backlog) add(snap *Snapshot, q *inspect.GroupQueue, arrived []trail.ArrivedStep, settled []trail.SettledStep,
 	first int64) bool {
-	end, offset := q.Max, q.Max-q.Lag // the current offsets hold for the whole range if they have not moved
+	end, offset := q.Max, q.Max-q.Unsettled() // the current offsets hold for the whole range if they have not moved
 	switch {
 	case len(arrived) > 0:
 		end = arrived[0].From
@@ -102,6 +123,8 @@ func (b *Backlog) add(snap *Snapshot, q *inspect.GroupQueue, arrived []trail.Arr
 	case !snap.Current() && q.LastCommit*1000 > snap.FromMicros:
 		return false
 	}
+	share := wantedShare(snap, q)
+	b.Estimated = b.Estimated || share < 1
 	for i := range b.At {
 		from := first + int64(i)*snap.StepMicros
 		for len(arrived) > 0 && arrived[0].AtMicros <= from {
@@ -110,7 +133,7 @@ func (b *Backlog) add(snap *Snapshot, q *inspect.GroupQueue, arrived []trail.Arr
 		for len(settled) > 0 && settled[0].AtMicros <= from {
 			offset, settled = settled[0].To, settled[1:]
 		}
-		b.Messages[i] += max(0, end-offset)
+		b.Messages[i] += int64(math.Round(share * float64(max(0, end-offset))))
 	}
 	return true
 }

@@ -27,3 +27,12 @@ func TestBacklogByKeyIsUnknownWithAResetOrAFilter(t *testing.T) {
 		}
 	}
 }
+
+func TestBacklogHistoryLeavesOutOtherTags(t *testing.T) {
+	b := Backlog{At: []int64{1, 2}, Messages: make([]int64, 2)}
+	b.add(&Snapshot{StepMicros: 1}, &inspect.GroupQueue{Max: 1000, Lag: 10, Filtered: 990},
+		[]trail.ArrivedStep{{To: 500}, {AtMicros: 1, From: 500, To: 1000}}, nil, 0)
+	if !slices.Equal(b.Messages, []int64{5, 10}) || !b.Estimated {
+		t.Errorf("got %+v", b)
+	}
+}

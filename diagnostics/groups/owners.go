@@ -182,8 +182,11 @@ func (h *history) addIdleQueue(out *Owners, q *inspect.GroupQueue) {
 			ToMicros: h.snap.ToMicros}}
 	}
 	if owner == "" && q.Lag > 0 && h.snap.Current() {
-		since, _ := h.countWaiting(ref, q.Max-q.Lag, h.snap.ToMicros) // 0 if they arrived before the range
+		since, _ := h.countWaiting(ref, q.Max-q.Unsettled(), h.snap.ToMicros) // 0 if they arrived before the range
 		since = max(since, h.snap.FromMicros)
+		if q.Filtered > 0 {
+			since = max(since, q.OldestWaiting*1000)
+		}
 		if h.snap.ToMicros-since > findings.JoinWithin.Microseconds() {
 			one.Spans = []Span{{FromMicros: since, ToMicros: h.snap.ToMicros, Waiting: q.Lag}}
 		}

@@ -251,6 +251,8 @@ type Queue struct {
 	// Unacknowledged divides into Retrying, Delivered and the messages that wait at the broker. Retrying messages were
 	// returned by a consumer that pops, and wait for their next attempt.
 	Unacknowledged, Retrying, Delivered int64 `json:",omitzero"`
+	// Unwanted counts the messages after the group's position that its tag filter rejects.
+	Unwanted int64 `json:",omitzero"`
 	// Unsubscribed counts the messages after the offset if the group no longer subscribes to the topic.
 	Unsubscribed int64 `json:",omitzero"`
 	// OldestMicros is the store time of the oldest unacknowledged message that is not retrying, or a later time. It is
@@ -269,7 +271,7 @@ type Queue struct {
 }
 
 // Position returns the number of the queue's messages that the group no longer owes an acknowledgement for.
-func (q *Queue) Position() int64 { return q.End - q.Unacknowledged }
+func (q *Queue) Position() int64 { return q.End - q.Unacknowledged - q.Unwanted }
 
 // RetentionChanged is the Code of a Change to the cluster's retention.
 const RetentionChanged = "retention-changed"

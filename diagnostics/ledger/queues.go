@@ -151,7 +151,7 @@ func sumByTopic(rows []inspect.GroupQueue) (sums []inspect.GroupQueue) {
 				Blocked: row.Blocked})
 		}
 		sum := &sums[len(sums)-1]
-		sum.Max, sum.Lag = sum.Max+row.Max, sum.Lag+row.Lag
+		sum.Max, sum.Lag, sum.Filtered = sum.Max+row.Max, sum.Lag+row.Lag, sum.Filtered+row.Filtered
 		if row.Blocked != inspect.Paused {
 			sum.Blocked, sum.OldestWaiting = row.Blocked, Earlier(sum.OldestWaiting, row.OldestWaiting)
 		}
@@ -162,7 +162,8 @@ func sumByTopic(rows []inspect.GroupQueue) (sums []inspect.GroupQueue) {
 // observe sets the queue's position, and derives from the previous one how many messages arrived and were settled.
 func (q *queue) observe(row *inspect.GroupQueue, state *inspect.Group, endMicros int64) {
 	before := q.Queue
-	q.End, q.Offset, q.Unacknowledged, q.Unsubscribed = row.Max, row.Committed, row.Lag, 0
+	q.End, q.Offset = row.Max, row.Committed
+	q.Unacknowledged, q.Unwanted, q.Unsubscribed = row.Lag, row.Filtered, 0
 	q.Retrying = min(int64(len(q.returned)), row.InFlight)
 	q.Delivered = row.InFlight - q.Retrying
 	q.Consumer, q.PulledMicros, q.Blocked = clip(row.Client), row.LastPull*1000, cmp.Or(row.Stranded, row.Blocked)
@@ -189,7 +190,7 @@ func (q *queue) observe(row *inspect.GroupQueue, state *inspect.Group, endMicros
 		q.Flow.Settled = q.Flow.Acknowledged + q.Flow.Filtered
 		q.Flow.Arrived = q.Flow.Settled
 		if endMicros-row.OldestWaiting*1000 <= Step.Microseconds() {
-			q.Flow.Arrived += row.Lag
+			q.Flow.Arrived += row.Unsettled()
 		}
 	}
 	q.known, q.observed = true, true

@@ -260,6 +260,10 @@ type GroupQueue struct {
 	LastPull    int64  `json:"lastPullAt"`       // time of the last pull, Unix ms
 	LastPullOff int64  `json:"lastPullOffset"`   // offset requested by the last pull
 	Head        *Head  `json:"head,omitempty"`   // first unconsumed message, if the queue is consumed in order
+	// Number of messages after the group's position that its tag filter rejects. They are not part of lagMessages.
+	Filtered int64 `json:"filteredMessages,omitempty"`
+	// Whether lagMessages and filteredMessages are estimates, because not all tags of a long backlog have been read yet.
+	Estimated bool `json:"estimated,omitempty"`
 	// Store time of the oldest unacknowledged message, Unix ms; absent if there is none.
 	OldestWaiting int64 `json:"oldestWaitingAt,omitempty"`
 	// Store time of the oldest undelivered message, Unix ms; only for priority topics and their retries.
@@ -281,6 +285,9 @@ type GroupQueue struct {
 	// has.
 	FromFollower bool `json:"fromFollower,omitempty"`
 }
+
+// Unsettled returns the number of offsets that the group has yet to pass, whether or not it wants their messages.
+func (q *GroupQueue) Unsettled() int64 { return q.Lag + q.Filtered }
 
 // WaitsForHead reports whether the whole queue waits for its head.
 func (q *GroupQueue) WaitsForHead() bool {

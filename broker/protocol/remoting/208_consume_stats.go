@@ -53,11 +53,15 @@ func consumeStats(c *conn, call *rpc.Call, f *wire.Frame) {
 // consumeOffsetOf converts a group's progress in a queue to the offsets that RocketMQ's tools expect. Tools compute
 // the lag as Broker minus Consumer and the number of in-flight messages as Pull minus Consumer, so Consumer and Pull
 // are derived from those two counts. If the group no longer subscribes to the topic, Consumer is instead its committed
-// offset, but at least the queue's first offset.
+// offset, but at least the queue's first offset. As in RocketMQ, these offsets ignore the group's filter.
 func consumeOffsetOf(q *inspect.GroupQueue) consumeOffset {
-	consumed := q.Max - q.Lag
+	consumed := q.Max - q.Unsettled()
 	if q.Unsubscribed {
 		consumed = max(q.Committed, q.Min)
 	}
-	return consumeOffset{q.Max, consumed, q.LastCommit, consumed + q.InFlight}
+	pulled := consumed + q.InFlight
+	if q.Filtered > 0 {
+		pulled = max(pulled, min(q.LastPullOff, q.Max))
+	}
+	return consumeOffset{q.Max, consumed, q.LastCommit, pulled}
 }

@@ -34,7 +34,9 @@ func brokerConsumeStats(c *conn, call *rpc.Call, f *wire.Frame) {
 				topics = append(topics, q.Topic)
 			}
 			byTopic[q.Topic] = append(byTopic[q.Topic], q)
-			lag, inFlight = lag+q.Lag, inFlight+q.InFlight
+			if o := consumeOffsetOf(&q); !q.Unsubscribed {
+				lag, inFlight = lag+o.Broker-o.Consumer, inFlight+o.Pull-o.Consumer
+			}
 		}
 		name, err := json.Marshal(g.Name)
 		if n > 0 {

@@ -228,6 +228,7 @@ func (w *brokerClient) showGroup(out io.Writer, name string) error {
 	if g.OldestWaiting > 0 {
 		head += ", the oldest since " + terminal.FormatTime(g.OldestWaiting)
 	}
+	head += filterNote(&g)
 	if g.Online {
 		head += "; " + format.Plural(len(g.ClientIDs()), "consumer")
 	} else {
@@ -262,6 +263,23 @@ func (w *brokerClient) showGroup(out io.Writer, name string) error {
 				backlogOf(&g, q.Lag), terminal.FormatTime(q.LastCommit), q.Client)
 		}
 	})
+}
+
+// filterNote explains why a group's backlog is less than the distance between its offsets, or returns "".
+func filterNote(g *inspect.Group) string {
+	var filtered int64
+	estimated := false
+	for i := range g.Queues {
+		filtered += g.Queues[i].Filtered
+		estimated = estimated || g.Queues[i].Estimated
+	}
+	switch {
+	case filtered == 0:
+		return ""
+	case estimated:
+		return fmt.Sprintf("; its tag filter rejects %d more, and both figures are estimates", filtered)
+	}
+	return fmt.Sprintf("; its tag filter rejects %d more", filtered)
 }
 
 // queueName returns the text for a table's queue column.

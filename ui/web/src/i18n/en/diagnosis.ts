@@ -20,6 +20,7 @@ export const activity = {
   sliced: (part: string, step: string) => `The last ${part} of every ${step} is shown.`,
   backlog: 'Backlog',
   messages: 'messages',
+  estimated: 'Earlier values are estimates, because the group filters by tag',
   unknown: (n: string) => `Excludes ${counted(n, 'queue')} whose history is unknown`,
   queues: 'Queues',
   delivered: 'Delivered / s',

@@ -272,6 +272,7 @@ export const groups = {
   lastPull: 'Last pull',
   noOwner: 'none',
   notOnline: 'offline',
+  otherTags: 'Other tags',
   deletedUnconsumed: (n: string) => `${counted(n, 'message')} deleted before being consumed`,
   client: 'Client',
   address: 'Address',

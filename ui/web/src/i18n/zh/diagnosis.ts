@@ -19,6 +19,7 @@ export const activity: typeof en.activity = {
   sliced: (part, step) => `每 ${step} 只显示最后 ${part}。`,
   backlog: '堆积',
   messages: '消息数',
+  estimated: '该消费组按 Tag 过滤，较早的数值为估算值',
   unknown: (n) => `不含情况未知的 ${n} 个队列`,
   queues: '队列数',
   delivered: '每秒投递',

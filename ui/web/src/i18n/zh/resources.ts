@@ -263,6 +263,7 @@ export const groups: typeof en.groups = {
   lastPull: '最近拉取',
   noOwner: '无',
   notOnline: '已不在线',
+  otherTags: '其他 Tag',
   deletedUnconsumed: (n) => `${n} 条未消费即过期`,
   client: '客户端',
   address: '地址',

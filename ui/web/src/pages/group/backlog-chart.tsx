@@ -20,13 +20,14 @@ export function BacklogChart({ group, range, lag }: { group: string; range: Rang
   }, [activity, last])
   const lines = useMemo(() => [{ id: 'backlog', label: w.messages, color: '--warn', fill: true }], [w])
   const unknownQueues = activity?.backlog.queuesUnknown
+  const estimated = activity?.backlog.estimated ? w.estimated : undefined
   const withoutActivity = error ? `? ${t.incidents.noChart}` : w.loading
   const whyEmpty = activity ? activity.reason || t.none : withoutActivity
   return (
     <LineChart
       {...{ x, lines, values, range }}
       title={w.backlog}
-      note={unknownQueues ? w.unknown(count(unknownQueues)) : undefined}
+      note={unknownQueues ? w.unknown(count(unknownQueues)) : estimated}
       height={110}
       format={count}
       whole

@@ -16,6 +16,7 @@ export function Queues({ group }: { group: Group }) {
   const maxLag = Math.max(1, ...queues.map((q) => q.lagMessages))
   const broadcasts = group.model === 'BROADCASTING' // so the backlog is unknown
   const several = new Set(queues.map((q) => q.broker)).size > 1
+  const filters = queues.some((q) => q.filteredMessages)
   const online = useMemo(() => new Set(group.members.map((m) => m.clientId)), [group.members])
   const columns = useMemo<Column<GroupQueue>[]>(() => {
     const c = t.groups
@@ -57,7 +58,10 @@ export function Queues({ group }: { group: Group }) {
         right: true,
         value: (q) => q.lagMessages,
         render: (q) => (
-          <span className={q.lagMessages ? 'warn' : 'dim'}>{broadcasts ? '–' : count(q.lagMessages)}</span>
+          <span className={q.lagMessages ? 'warn' : 'dim'}>
+            {q.estimated && '≈ '}
+            {broadcasts ? '–' : count(q.lagMessages)}
+          </span>
         ),
       },
       {
@@ -72,6 +76,15 @@ export function Queues({ group }: { group: Group }) {
             <i style={{ width: `${(100 * q.lagMessages) / maxLag}%`, background: 'var(--warn)' }} />
           </div>
         ),
+      },
+      {
+        id: 'filtered',
+        label: c.otherTags,
+        width: 104,
+        right: true,
+        hidden: !filters,
+        value: (q) => q.filteredMessages ?? 0,
+        render: (q) => <span className="dim">{count(q.filteredMessages ?? 0)}</span>,
       },
       {
         id: 'committed',
@@ -122,7 +135,7 @@ export function Queues({ group }: { group: Group }) {
         render: (q) => <Age ms={q.lastCommitAt} />,
       },
     ]
-  }, [t, maxLag, online, several, broadcasts])
+  }, [t, maxLag, online, several, broadcasts, filters])
   return (
     <Table
       rows={queues}
