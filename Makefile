@@ -3,7 +3,7 @@
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint platforms lint-go lint-web lint-extra unit unit-go unit-web smoke demo
 .PHONY: tools race no-race integration incidents migrate-short browser states e2e secured recordings
-.PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers flows backup migrate containers installed arm wine
+.PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers flows backup migrate import-acl containers installed arm wine
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
@@ -73,7 +73,7 @@ TEST        := unit-go 'smoke unit-web -j2'
 INTEGRATION := race no-race integration 'e2e secured incidents migrate-short -j3'
 # A stage with + runs in the background, at the lowest priority.
 ALL         := chaos-quick race-all exhaustive states '+simulation -j2' '+platforms lint-darwin' live-incidents finding-codes more-clients standby backup upgrade \
-               features networks restarts handlers flows migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm wine
+               features networks restarts handlers flows migrate import-acl 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm wine
 
 test: ## unit tests and one end-to-end pass; needs only Go and Node
 	@test/scripts/deps.sh check test
@@ -263,6 +263,10 @@ backup: library ## backup and restore of three nodes under load, to a directory 
 migrate: library ## Java applications move from Apache RocketMQ 5.5 and 4.9, with and without ACL; APACHE=5.5.0-acl runs one
 	$(GOTEST) -count=1 -tags exhaustive ./test/migrate -run TestApplicationsCompile
 	test/scripts/ownnet.sh $(GO) test -v -timeout 0 -count=1 -tags exhaustive ./test/migrate -run 'TestMigration/$(APACHE)' $(FLAGS)
+
+import-acl: ## who may send and consume with generated ACL files, on four RocketMQ versions and after an import; FLAGS=-update records
+	$(GOTEST) -count=1 -tags exhaustive ./test/migrate -run TestACLDownloads
+	test/scripts/ownnet.sh $(GOTEST) -count=1 -tags exhaustive ./test/migrate -run TestImportAgainstBrokers $(FLAGS)
 
 containers: bin/contrail ## the Helm chart and the Compose files; needs helm, kube-apiserver, kubectl, etcd, docker-compose and root
 	@test/scripts/containers.sh

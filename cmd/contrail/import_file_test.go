@@ -98,7 +98,8 @@ accounts:
     defaultTopicPerm: PUB
     topicPerms: [payroll=DENY, prices=SUB]
   - {accessKey: operator, secretKey: hunter22, admin: true}
-  - {accessKey: operator, secretKey: hunter22}
+  - {accessKey: repeated, secretKey: hunter22, admin: true}
+  - {accessKey: repeated, secretKey: hunter22}
 `)
 	for _, step := range []struct{ flag, want string }{
 		{"--yes=false", "ready"}, {"--yes", "made"}, {"--yes", "here already"},

@@ -5,8 +5,6 @@ package migrate
 import (
 	"fmt"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -31,17 +29,6 @@ type apache struct {
 	brokers    []*harness.Client
 }
 
-func write(t *testing.T, path, text string) string {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 func port(addr string) string {
 	_, p, _ := net.SplitHostPort(addr)
 	return p
@@ -54,19 +41,8 @@ func startApache(t *testing.T, version string, acl bool, brokers int, lastLevels
 	a := &apache{java: harness.Java(t, "apache", version), nameServer: testenv.FreeAddr(t)}
 	start := func(class, config string) *harness.Client {
 		home := t.TempDir()
-		for _, name := range []string{"namesrv", "broker"} {
-			write(t, home+"/conf/logback_"+name+".xml", `<configuration><root level="OFF"/></configuration>`)
-		}
 		write(t, home+"/conf/plain_acl.yml", fmt.Sprintf("accounts:\n- {accessKey: %s, secretKey: %s, admin: true}\n", user, secret))
-		args := []string{"-Xmx384m", "-XX:MaxDirectMemorySize=1g", "-Drocketmq.home.dir=" + home,
-			"-Drocketmq.broker.diskSpaceWarningLevelRatio=0.99"}
-		for _, name := range []string{"java.lang", "java.nio", "sun.nio.ch", "jdk.internal.misc", "jdk.internal.ref"} {
-			args = append(args, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
-		}
-		args = append(args, "org.apache.rocketmq."+class, "-c", write(t, home+"/conf/server.conf", config))
-		server := harness.StartClient(t, a.java.Command(t, args...)...)
-		server.AwaitText("boot success")
-		return server
+		return startServer(t, a.java, home, class, config)
 	}
 	start("namesrv.NamesrvStartup", "bindAddress=127.0.0.1\nlistenPort="+port(a.nameServer))
 	for i := 1; i <= brokers; i++ {
@@ -111,6 +87,22 @@ innerClientAuthenticationCredentials={"accessKey":%[1]q,"secretKey":%[2]q}
 		a.admin = c
 	}
 	return a
+}
+
+// startServer starts a name server or a broker in a home directory.
+func startServer(t *testing.T, java harness.JavaProject, home, class, config string) *harness.Client {
+	for _, name := range []string{"namesrv", "broker"} {
+		write(t, home+"/conf/logback_"+name+".xml", `<configuration><root level="OFF"/></configuration>`)
+	}
+	args := []string{"-Xmx384m", "-XX:MaxDirectMemorySize=1g", "-Drocketmq.home.dir=" + home,
+		"-Drocketmq.broker.diskSpaceWarningLevelRatio=0.99"}
+	for _, name := range []string{"java.lang", "java.nio", "sun.nio.ch", "jdk.internal.misc", "jdk.internal.ref"} {
+		args = append(args, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
+	}
+	args = append(args, "org.apache.rocketmq."+class, "-c", write(t, home+"/conf/server.conf", config))
+	server := harness.StartClient(t, java.Command(t, args...)...)
+	server.AwaitText("boot success")
+	return server
 }
 
 // awaitRoute waits until the name server has a route for a topic, or has none.

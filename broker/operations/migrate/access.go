@@ -100,10 +100,11 @@ func (s *server) readPlainACL(a *admission) error {
 	if err := s.get(&acl, plainACLConfig); err != nil {
 		return err
 	}
+	rules := rocketmq.PlainRules{UnlimitedAdmins: !s.before("V5_1_1"), ChecksEverySend: s.before("V4_9_4")}
 	a.addresses = acl.GlobalWhiteAddrs
 	for _, account := range acl.PlainAccessConfigs {
 		a.addresses = append(a.addresses, account.WhiteRemoteAddress)
-		rights, _ := account.Rights()
+		rights, _ := account.Rights(rules)
 		a.users = append(a.users, apacheUser{rights, account.SecretKey})
 	}
 	a.addresses = slices.DeleteFunc(a.addresses, func(text string) bool { return strings.TrimSpace(text) == "" })

@@ -23,7 +23,7 @@ func TestAccessIsCompared(t *testing.T) {
 	}
 	here.SetRules(rules)
 	plain := func(a rocketmq.PlainAccount) admission {
-		rights, _ := a.Rights()
+		rights, _ := a.Rights(rocketmq.PlainRules{})
 		return admission{users: []apacheUser{{rights, a.SecretKey}}}
 	}
 	office := func(from ...string) admission {

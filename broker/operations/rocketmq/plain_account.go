@@ -23,6 +23,7 @@ const (
 	// administer omits Get, which would show the messages of topics that the account may not consume.
 	administer = access.Create | access.Update | access.Delete | access.List
 
+	traceTopic       = "Topic:RMQ_SYS_TRACE_TOPIC"
 	retryTopics      = "Topic:%RETRY%"
 	deadLetterTopics = "Topic:%DLQ%"
 )
@@ -32,30 +33,51 @@ var (
 	resourceName = regexp.MustCompile(`^[\w%|-]+$`)
 )
 
-// Rights converts the permissions that RocketMQ 4.9 grants to the account's signed requests, apart from white addresses. The
+// Rights converts the permissions that RocketMQ grants to the account's signed requests, apart from white addresses. The
 // notes describe the entries that are dropped or misleading.
 //
 // In RocketMQ, an entry for a name replaces the default, whereas Contrail looks for a policy action by action, and keeps
 // one policy per resource in each of a user's two lists. So Policies gets an entry's grants, and Defaults gets the
 // default together with the actions that an entry takes away from it.
-func (a *PlainAccount) Rights() (u access.User, notes []string) {
+func (a *PlainAccount) Rights(r PlainRules) (u access.User, notes []string) {
 	u.Name = a.AccessKey
-	if a.Admin && len(a.TopicPerms)+len(a.GroupPerms) == 0 {
-		u.Super = true // RocketMQ does not check the defaults of such an account
+	hasLists := len(a.TopicPerms)+len(a.GroupPerms) > 0
+	if a.Admin && (r.UnlimitedAdmins || !hasLists) {
+		u.Super = true // RocketMQ checks no permission of such an account
 		return u, nil
 	}
 	c := &plainConverter{}
 	defaults := map[string]access.Action{
 		"Topic": c.perm("defaultTopicPerm", a.DefaultTopicPerm),
-		"Group": c.perm("defaultGroupPerm", a.DefaultGroupPerm) & access.Sub, // RocketMQ never asks for PUB on a group
+		"Group": c.perm("defaultGroupPerm", a.DefaultGroupPerm),
 	}
 	entries := c.entries(a)
+	// PUB on a group matters only for a send to its retry topic.
+	for _, resource := range slices.Sorted(maps.Keys(entries)) {
+		if group, ok := strings.CutPrefix(resource, "Group:"); ok {
+			u.Policies = r.appendRetryPolicy(u.Policies, group, entries[resource])
+			entries[resource] &= access.Sub
+		}
+	}
+	u.Defaults = r.appendRetryPolicy(u.Defaults, "*", defaults["Group"])
+	defaults["Group"] &= access.Sub
+	if allowed, listed := entries[traceTopic]; listed && !r.ChecksEverySend {
+		entries[traceTopic] = allowed | access.Pub
+	} else if !listed && r.ChecksEverySend && defaults["Topic"]&access.Pub == 0 {
+		entries[traceTopic] = defaults["Topic"]
+	}
+	hidesTopic := false
 	deadLetters, consumes := defaults["Topic"], defaults["Group"] != 0
 	for _, resource := range slices.Sorted(maps.Keys(entries)) {
 		kind, _, _ := strings.Cut(resource, ":")
 		allowed := entries[resource]
 		consumes = consumes || kind == "Group" && allowed != 0
-		switch withheld := defaults[kind] &^ allowed; {
+		withheld := defaults[kind] &^ allowed
+		if resource == traceTopic {
+			withheld |= access.Pub &^ allowed // Contrail allows it unless a policy denies it
+		}
+		hidesTopic = hidesTopic || kind == "Topic" && withheld&access.Sub != 0
+		switch {
 		case allowed == 0:
 			u.Policies = appendPolicy(u.Policies, resource, pubSub, true)
 		case strings.HasPrefix(resource, deadLetterTopics) && withheld != 0:
@@ -79,10 +101,26 @@ func (a *PlainAccount) Rights() (u access.User, notes []string) {
 		}
 		u.Defaults = appendPolicy(u.Defaults, kind+":*", defaults[kind], false)
 	}
-	if a.Admin {
-		c.notef("RocketMQ applies topicPerms and groupPerms to an admin too, so this is not a super user")
+	if _, listed := entries[traceTopic]; hidesTopic && !listed {
+		c.notef("RMQ_SYS_TRACE_TOPIC and the other system topics with data of all topics cannot be consumed, because some topic is denied")
+	}
+	if a.Admin && r.assumed {
+		c.notef("this is not a super user, because RocketMQ before 5.1.1 applies topicPerms and groupPerms to an admin too. " +
+			"Later versions let an admin do everything; for those, pass --from-version when you first import the user")
+	} else if a.Admin {
+		c.notef("this is not a super user, because this version of RocketMQ applies topicPerms and groupPerms to an admin too")
 	}
 	return u, c.notes
+}
+
+// appendRetryPolicy adds a policy for sends to a group's retry topic, if PUB decides them. Without one, Contrail allows
+// them to whoever may consume in the group, as RocketMQ does since 4.9.4.
+func (r PlainRules) appendRetryPolicy(to []access.Policy, group string, allowed access.Action) []access.Policy {
+	maySend, mayConsume := allowed&access.Pub != 0, allowed&access.Sub != 0
+	if !r.ChecksEverySend || maySend == mayConsume {
+		return to
+	}
+	return appendPolicy(to, retryTopics+group, access.Pub, !maySend)
 }
 
 func appendPolicy(to []access.Policy, resource string, a access.Action, deny bool) []access.Policy {
@@ -102,11 +140,16 @@ func (c *plainConverter) notef(format string, args ...any) {
 	c.notes = append(c.notes, fmt.Sprintf(format, args...))
 }
 
+// javaTrim trims as Java's String.trim does, which keeps no-break and full-width spaces.
+func javaTrim(text string) string {
+	return strings.TrimFunc(text, func(c rune) bool { return c <= ' ' })
+}
+
 // perm parses a permission. A missing or misspelled one denies, as in RocketMQ.
 func (c *plainConverter) perm(of, text string) access.Action {
-	a, ok := plainPerms[strings.TrimSpace(text)]
+	a, ok := plainPerms[javaTrim(text)]
 	if !ok {
-		c.notef("%s: %.20q denies, as in RocketMQ, which knows only PUB, SUB and PUB|SUB", of, text)
+		c.notef("%s: %+.20q denies, as in RocketMQ, which knows only PUB, SUB and PUB|SUB", of, text)
 	}
 	return a
 }
@@ -118,7 +161,7 @@ func (c *plainConverter) entries(a *PlainAccount) map[string]access.Action {
 	add := func(kind string, list []string) {
 		for _, entry := range list {
 			name, perm, _ := strings.Cut(entry, "=")
-			name = strings.TrimSpace(name)
+			name = javaTrim(name)
 			if !resourceName.MatchString(name) {
 				c.notef("%s%.60q is left out: RocketMQ has no wildcards, and nothing can have that name", kind, name)
 				continue
@@ -128,9 +171,6 @@ func (c *plainConverter) entries(a *PlainAccount) map[string]access.Action {
 				resource = "Group:" + group
 			}
 			all[resource] = c.perm(resource, perm)
-			if strings.HasPrefix(resource, "Group:") {
-				all[resource] &= access.Sub
-			}
 		}
 	}
 	add("Group:", a.GroupPerms)

@@ -47,7 +47,7 @@ func TestRightsMatchRocketMQ(t *testing.T) {
 
 func checkRights(t *testing.T, a *PlainAccount) {
 	t.Helper()
-	u, _ := a.Rights()
+	u, _ := a.Rights(PlainRules{})
 	r, _ := access.Rules{}.PutUser(access.User{Name: u.Name, Super: u.Super, Secret: []byte{}})
 	r, _ = r.PutPolicies(u.Name, false, u.Policies, false)
 	r, err := r.PutPolicies(u.Name, true, u.Defaults, false)
@@ -93,18 +93,22 @@ func TestWhiteNetworks(t *testing.T) {
 	}
 }
 
+func parseOne(text string) (PlainACL, error) {
+	return PlainRules{}.convertFiles([]plainFile{{name: "plain_acl.yml", text: text}})
+}
+
 // A damaged account is rejected as a whole, and no message has its secret.
 func TestDamagedAccounts(t *testing.T) {
 	const secret = "7654321"
 	for _, account := range []string{
 		"secretKey: *7654321", "secretKey: 07654321", "secretKey: 7654321.10", "secretKey:7654321", "  secretKey:7654321",
-		"secretKey: [7654321]", "secretKey: 7654321\ufffd", "secretKey: short", "secretKey: ${S7654321}",
+		"secretKey: [7654321]", "secretKey: 7654321\ufffd", "secretKey: short", "secretKey: 2024-01-31", "secretKey：7654321", "secretKey: ${S7654321}",
 		"secretKey: 7654321\n  secretKey: 7654321", "secretKey: 7654321\n  secret_key: 7654321",
 		"secretKey: 7654321\n  topicPerms: [a=PUB, b]", "secretKey: 7654321\n  topicPerms: a=DENY",
 		"secretKey: 7654321\n  topicPerms: [a: DENY]", "secretKey: 7654321\n  topicPerms: [a=PUB，b=DENY]",
 		"secretKey: 7654321\n  defaultTopicPerm: PUB\ntopicPerms: [a=DENY]",
 	} {
-		acl, err := ParsePlainACL("accounts:\n- accessKey: someone\n  " + account)
+		acl, err := parseOne("accounts:\n- accessKey: someone\n  " + account)
 		shown := fmt.Sprint(err, acl.Notes)
 		for _, u := range acl.Users {
 			shown += fmt.Sprint(u.Name, u.Notes, u.Err)
@@ -121,7 +125,7 @@ func TestDamagedAccounts(t *testing.T) {
 func FuzzParsePlainACL(f *testing.F) {
 	f.Add("globalWhiteRemoteAddresses: [10.1.2.3-9, '2::1-f:*']\naccounts:\n- &a {accessKey: someone, secretKey: 12345678, topicPerms: [a=PUB]}\n- <<: *a")
 	f.Fuzz(func(t *testing.T, text string) {
-		acl, _ := ParsePlainACL(text)
+		acl, _ := parseOne(text)
 		for _, u := range acl.Users {
 			if err := checkUser(u.User); u.Err == nil && err != nil {
 				t.Error(err)

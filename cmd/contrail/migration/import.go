@@ -30,7 +30,8 @@ import (
 type importer struct {
 	*cli.BrokerClient
 	sourceFlags
-	apply bool
+	fromVersion string
+	apply       bool
 }
 
 // sourceFlags name a RocketMQ cluster and the user with which to access it.
@@ -89,10 +90,12 @@ func ImportCommand() *cobra.Command {
 		Args:  cli.ArgsFromUse,
 		Long: "With --from, import topics, consumer groups and users from a RocketMQ cluster, with their settings. Without --yes, the command only shows what would be imported. It never modifies the source cluster, or anything that already exists in this one. Broker settings are only compared; change them in the nodes' configuration files. Messages and offsets are not copied. The migration guide explains how to move clients without losing messages.\n\n" +
 			"With a broker.conf as FILE, print the equivalent configuration file. Its comments list the keys that are unnecessary or have no equivalent. The command fails if a value cannot be converted, but still prints the others.\n\n" +
-			"With a plain_acl.yml as FILE, show its accounts as users with policies, and create them with --yes. No user gets more than the file allowed, and secrets are never printed.",
+			"With a plain_acl.yml as FILE, show its accounts and those in the directory acl beside it as users with policies, and create them with --yes. Pass --from-version, because RocketMQ's rules differ between versions. No user gets more than RocketMQ allowed, and secrets are never printed.",
 		Example: "  contrail import --from 10.0.0.1:9876",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
+			case len(args) == 0 && t.fromVersion != "":
+				return errors.New("--from-version applies only to a plain_acl.yml; pass that file")
 			case len(args) == 0:
 				return t.run(cmd.OutOrStdout())
 			case t.from.NameServers != "":
@@ -107,6 +110,7 @@ func ImportCommand() *cobra.Command {
 	t.OutputFlag(f)
 	t.define(f)
 	f.Lookup("from").Usage = strings.Replace(f.Lookup("from").Usage, "required", "required without FILE", 1)
+	f.StringVar(&t.fromVersion, "from-version", "", "version of the RocketMQ that read plain_acl.yml, such as 5.3.1 (default: the rules of 4.9.8)")
 	f.BoolVar(&t.apply, "yes", false, "import instead of doing a dry run")
 	return c
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/base/format"
@@ -25,19 +26,18 @@ func (t *importer) runFile(out, errOut io.Writer, path string) error {
 	if err := cli.CheckOutput(t.Output); err != nil {
 		return err
 	}
-	text, err := config.ReadText(path, maxImportFileBytes)
+	text, err := readImportFile(path)
 	if err != nil {
 		return err
 	}
-	if strings.ContainsRune(text, 0) {
-		return fmt.Errorf("%s is not text in a known encoding; save it as UTF-8", path)
-	}
-	// Comments are often in GBK. A value with such bytes is rejected later.
-	text = strings.ToValidUTF8(text, "\ufffd")
-	if rocketmq.IsPlainACL(text) {
-		acl, err := rocketmq.ParsePlainACL(text)
+	if rocketmq.IsPlainACL(text) || filepath.Base(path) == rocketmq.PlainACLName { // it is empty if conf/acl has all accounts
+		rules, err := rocketmq.PlainRulesOf(t.fromVersion)
 		if err != nil {
-			return fmt.Errorf("%s: %w", path, err)
+			return fmt.Errorf("--from-version: %w", err)
+		}
+		acl, err := rules.Read(path, text, readImportFile)
+		if err != nil {
+			return err
 		}
 		return t.plainACL(out, acl)
 	}
@@ -45,6 +45,15 @@ func (t *importer) runFile(out, errOut io.Writer, path string) error {
 		return t.brokerConf(out, errOut, f)
 	}
 	return fmt.Errorf("%s has neither the keys of broker.conf, such as brokerName=broker-a, nor the accounts of plain_acl.yml", path)
+}
+
+func readImportFile(path string) (string, error) {
+	text, err := config.ReadText(path, maxImportFileBytes)
+	if strings.ContainsRune(text, 0) {
+		return "", fmt.Errorf("%s is not text in a known encoding; save it as UTF-8", path)
+	}
+	// Comments are often in GBK. A value with such bytes is rejected later.
+	return strings.ToValidUTF8(text, "\ufffd"), err
 }
 
 // plainACL creates the users of a plain_acl.yml.

@@ -1,0 +1,33 @@
+<!-- Apache RocketMQ's broker alone, with which test/migrate compares imported ACL files. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>contrail</groupId>
+  <artifactId>aclbroker</artifactId>
+  <version>1</version>
+  <properties>
+    <rocketmq.version>5.3.1</rocketmq.version>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>org.apache.rocketmq</groupId>
+      <artifactId>rocketmq-broker</artifactId>
+      <version>${rocketmq.version}</version>
+    </dependency>
+  </dependencies>
+  <build>
+    <directory>${build.out}</directory>
+    <plugins>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.8.1</version>
+        <executions>
+          <execution>
+            <phase>compile</phase>
+            <goals><goal>copy-dependencies</goal></goals>
+            <configuration><outputDirectory>${build.out}/lib</outputDirectory></configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>
