@@ -53,3 +53,11 @@ func runJavaGRPCSuite(t *testing.T, java harness.JavaProject, p *harness.Process
 	harness.RunClient(t,
 		java.Command(t, "contrail.GrpcSuite", p.GRPC, p.NameServer, prefix, strconv.FormatBool(tls))...)
 }
+
+// createLiteResources creates a topic of type LITE and a consumer group that is bound to it.
+func createLiteResources(t *testing.T, broker, prefix string) {
+	t.Helper()
+	harness.Contrail(t, "topic", "create", prefix+"lite", "--type", "lite", "--lite-expires", "1h", "--broker", broker)
+	harness.Contrail(t, "group", "create", prefix+"g-lite", "--ordered", "--lite-topic", prefix+"lite",
+		"--max-retries", "3", "--backoff", "1s", "--broker", broker)
+}

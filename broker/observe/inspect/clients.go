@@ -30,6 +30,10 @@ type ClientSettings struct {
 	Backoff      *Backoff    `json:"backoff"`      // retry policy, if any
 	Publishing   *Publishing `json:"publishing"`   // producer settings; null for a consumer
 	Subscription *Subscribed `json:"subscription"` // consumer settings; null for a producer
+	// Properties that the application has set on the client, as the Java SDK allows since 5.2.2; they are not verified.
+	Properties map[string]string `json:"properties,omitempty"`
+	// Number of further properties that are not listed.
+	PropertiesOmitted int `json:"propertiesOmitted,omitempty"`
 }
 
 // UserAgent is an SDK's description of itself and its host.

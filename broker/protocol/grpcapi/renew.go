@@ -21,8 +21,8 @@ import (
 // telemetry stream alone does not stop renewal, because proxies close idle streams.
 //
 // The broker cannot see a break between a proxy and the client. However, most SDKs repeat the attempt ID of a receive that
-// timed out, which proves the loss. After other failures, and with the Go and Rust SDKs, a lost message looks like a long
-// job, and only a finding reports it.
+// timed out, which proves the loss. Some, such as Java since 5.2.2, do so after any failure. Otherwise, and with the Go and
+// Rust SDKs, a lost message looks like a long job, and only a finding reports it.
 const (
 	leaseDuration = time.Minute
 	renewAhead    = 10 * time.Second

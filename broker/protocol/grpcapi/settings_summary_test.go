@@ -10,6 +10,8 @@ import (
 	"time"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
@@ -202,5 +204,42 @@ func TestShownSettingsAreBounded(t *testing.T) {
 		PubSub: &pb.Settings_Publishing{Publishing: &pb.Publishing{Topics: topics}}}, 1).Publishing
 	if len(p.Topics) != maxSummaryItems || p.TopicsOmitted != maxClientTopics-maxSummaryItems {
 		t.Errorf("%d topics kept, %d omitted", len(p.Topics), p.TopicsOmitted)
+	}
+}
+
+// withProperties adds keys and values as the Java SDK 5.2.2 encodes them: in field 9 of Settings, a map of strings.
+func withProperties(t *testing.T, s *pb.Settings, pairs ...string) *pb.Settings {
+	var b []byte
+	for pair := range slices.Chunk(pairs, 2) {
+		entry := protowire.AppendString([]byte{0x0a}, pair[0])
+		b = protowire.AppendBytes(append(b, 0x4a), protowire.AppendString(append(entry, 0x12), pair[1]))
+	}
+	if err := (proto.UnmarshalOptions{Merge: true}).Unmarshal(b, s); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestClientProperties(t *testing.T) {
+	b := start(t)
+	awaitSettings(t, b.sendSettings("c", withProperties(t, pushConsumer("billing", entryOf("orders", "*")),
+		"app", "old", "zone", "华东", "app", "billing", "empty", "", "damaged", "a\xff")))
+	d, _ := b.svc.Inspect.Client("c", "")
+	want := map[string]string{"app": "billing", "zone": "华东", "empty": "", "damaged": "a\ufffd"}
+	if !reflect.DeepEqual(d.Settings.Properties, want) || d.Settings.PropertiesOmitted != 0 {
+		t.Errorf("%+v", d.Settings)
+	}
+}
+
+func TestClientPropertiesAreLimited(t *testing.T) {
+	for valueBytes, want := range map[int]int{1: maxSummaryItems, 2000: 15} {
+		var pairs []string
+		for i := range 120 {
+			pairs = append(pairs, fmt.Sprint("key", i), strings.Repeat("x", valueBytes))
+		}
+		s := new(Server).summarize(withProperties(t, &pb.Settings{}, pairs...), 1)
+		if len(s.Properties) != want || s.PropertiesOmitted != 120-want {
+			t.Errorf("values of %d bytes: %d are kept and %d omitted", valueBytes, len(s.Properties), s.PropertiesOmitted)
+		}
 	}
 }

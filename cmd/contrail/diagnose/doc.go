@@ -1,3 +1,3 @@
 // Package diagnose implements the commands that find problems and their causes: "contrail findings", "application",
-// "review", "compare", "changes", "map" and "mcp". They print the API's responses, and judge nothing themselves.
+// "client", "review", "compare", "changes", "map" and "mcp". They print the API's responses, and judge nothing themselves.
 package diagnose

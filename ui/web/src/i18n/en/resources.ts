@@ -363,6 +363,7 @@ export const clients = {
   polling: 'Long polling',
   upToTime: (d: string) => `up to ${d}`,
   groupSettings: (g: string) => `Settings for ${g}`,
+  properties: 'Properties reported by the client',
   startsFrom: 'New group starts from',
   from: {
     CONSUME_FROM_LAST_OFFSET: 'latest offset',

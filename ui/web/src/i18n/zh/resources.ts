@@ -352,6 +352,7 @@ export const clients: typeof en.clients = {
   polling: '长轮询',
   upToTime: (d) => `最长 ${d}`,
   groupSettings: (g) => `消费组 ${g} 的配置`,
+  properties: '客户端上报的属性',
   startsFrom: '新消费组起点',
   from: {
     CONSUME_FROM_LAST_OFFSET: '最新位点',

@@ -19,6 +19,7 @@ export function ClientConfig({ client: c }: { client: Client }) {
     <Loaded query={query} rows={4}>
       {({ settings, consumes }) => (
         <>
+          {settings && <Properties settings={settings} />}
           {settings && <Settings settings={settings} />}
           {!settings && c.protocol === 'grpc' && (
             <p className="dim" style={{ margin: '18px 0 0' }}>
@@ -39,6 +40,22 @@ function Section({ title, test, children }: { title: string; test?: string; chil
       <h2 style={{ marginBottom: 6, overflowWrap: 'anywhere' }}>{title}</h2>
       {children}
     </section>
+  )
+}
+
+/** Shows what the application has set with the SDK's `addClientProperty`. */
+function Properties({ settings: s }: { settings: ClientSettings }) {
+  const t = useT()
+  if (!s.properties) return null
+  return (
+    <Section title={t.clients.properties} test="client-properties">
+      <dl className="facts even" style={{ overflowWrap: 'anywhere' }}>
+        {Object.entries(s.properties).map(([name, value]) => (
+          <Fact key={name} name={name} value={value || '""'} mono />
+        ))}
+      </dl>
+      {!!s.propertiesOmitted && <p className="dim">{t.clients.more(count(s.propertiesOmitted))}</p>}
+    </Section>
   )
 }
 
