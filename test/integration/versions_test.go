@@ -44,8 +44,12 @@ func TestJavaGRPCClientProperties(t *testing.T) {
 	p := harness.Start(t, harness.Options{Trail: "memory"})
 	p.Contrail(t, "topic", "create", "orders")
 	harness.StartClient(t, java.Command(t, "contrail.Described", p.GRPC)...).AwaitText("started")
-	console := func(args ...string) string { return harness.Contrail(t, append(args, "--server", "http://"+p.Console)...) }
-	var all struct{ Clients []struct{ ClientID, Protocol string } }
+	console := func(args ...string) string {
+		return harness.Contrail(t, append(args, "--server", "http://"+p.Console)...)
+	}
+	var all struct {
+		Clients []struct{ ClientID, Protocol string }
+	}
 	if err := json.Unmarshal([]byte(console("client", "list", "--output", "json")), &all); err != nil {
 		t.Fatal(err)
 	}
