@@ -178,6 +178,7 @@ func TestCredentialSources(t *testing.T) {
 		{"web identity in a profile", "PROFILE=web", "other-first"},
 		{"profile without an identity", "PROFILE=regional" + webIdentity, "role-first"},
 		{"web identity", webIdentity + container, "role-first"},
+		{"web identity without a role", "WEB_IDENTITY_TOKEN_FILE=token", "-first"},
 		{"token service of its own", "ENDPOINT_URL_STS=@/other" + webIdentity, "role-first-other"},
 		{"container", container, "container-first"},
 		{"instance", "", "instance-v2"},
@@ -196,6 +197,17 @@ func TestCredentialSources(t *testing.T) {
 				t.Errorf("a private bucket: got %v after %d more lookups", err, f.lookups.Load())
 			}
 		})
+	}
+}
+
+// Released versions do not read AWS_DEFAULT_PROFILE.
+func TestDefaultProfileVariableChangesNoIdentity(t *testing.T) {
+	for _, config := range []string{"", "[default]\nregion = eu-west-1\n"} {
+		for variables, key := range map[string]string{"": "instance-v2", webIdentity: "role-first"} {
+			f := newFakeAWS(t, "DEFAULT_PROFILE=static"+variables)
+			writeText(t, "config", config)
+			f.wantKey(t, key)
+		}
 	}
 }
 

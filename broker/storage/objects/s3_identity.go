@@ -25,6 +25,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
+const webIdentityVariable = "AWS_WEB_IDENTITY_TOKEN_FILE"
+
 var amazonHost = regexp.MustCompile(`(?i)\.(amazonaws\.(com|com\.cn|eu)|api\.aws)\.?$`)
 
 // awsIdentity finds credentials through the AWS SDK. If the SDK would choose another identity than released versions
@@ -60,6 +62,9 @@ func (a *awsIdentity) retrieve(ctx context.Context, profile awsProfile) (aws.Cre
 	if profile.settings["credential_process"] != "" && !hasShell() {
 		return ownCredentials(ctx, profile)
 	}
+	if !profile.hasIdentity() && os.Getenv(webIdentityVariable) != "" && os.Getenv("AWS_ROLE_ARN") == "" && tokenEndpoint() != "" {
+		return webIdentityWithoutRole(ctx)
+	}
 	loaded, err := config.LoadDefaultConfig(ctx, append(a.serviceOptions(profile), a.profileOptions(profile)...)...)
 	if err != nil {
 		return aws.Credentials{}, err
@@ -80,8 +85,26 @@ func hasShell() bool {
 
 // ownCredentials returns a profile's keys, or the credentials of its single sign-on or its process.
 func ownCredentials(ctx context.Context, profile awsProfile) (aws.Credentials, error) {
-	file := &credentials.FileAWSCredentials{Profile: profile.name}
-	v, err := file.RetrieveWithCredContext(&credentials.CredContext{Context: ctx, Client: http.DefaultClient})
+	return retrieveFrom(ctx, &credentials.FileAWSCredentials{Profile: profile.name})
+}
+
+// webIdentityWithoutRole exchanges a token at a private token service. The SDK demands a role, but MinIO takes the rights
+// from the token's claims.
+func webIdentityWithoutRole(ctx context.Context) (aws.Credentials, error) {
+	readToken := func() (*credentials.WebIdentityToken, error) {
+		token, err := os.ReadFile(os.Getenv(webIdentityVariable))
+		return &credentials.WebIdentityToken{Token: string(token)}, err
+	}
+	return retrieveFrom(ctx, &credentials.STSWebIdentity{STSEndpoint: tokenEndpoint(), GetWebIDTokenExpiry: readToken})
+}
+
+// tokenEndpoint returns the URL of the token service, or "" if it is Amazon's.
+func tokenEndpoint() string {
+	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), os.Getenv("AWS_ENDPOINT_URL"))
+}
+
+func retrieveFrom(ctx context.Context, source credentials.Provider) (aws.Credentials, error) {
+	v, err := source.RetrieveWithCredContext(&credentials.CredContext{Context: ctx, Client: http.DefaultClient})
 	return aws.Credentials{AccessKeyID: v.AccessKeyID, SecretAccessKey: v.SecretAccessKey, SessionToken: v.SessionToken,
 		CanExpire: !v.Expiration.IsZero(), Expires: v.Expiration}, err
 }
@@ -98,10 +121,11 @@ func (a *awsIdentity) profileOptions(profile awsProfile) []sdkOption {
 	// The config file is listed as a credentials file too, so that [name] works there like [profile name].
 	options := []sdkOption{config.WithSharedCredentialsFiles([]string{awsConfigFile(), awsCredentialsFile()}),
 		config.WithSharedConfigFiles([]string{awsConfigFile()})}
-	if !profile.hasIdentity() {
-		return options
-	}
-	if os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "" {
+	// Naming the profile makes the SDK ignore both a web identity and AWS_DEFAULT_PROFILE.
+	if os.Getenv(webIdentityVariable) != "" {
+		if !profile.hasIdentity() {
+			return options
+		}
 		a.warn("both an AWS profile and AWS_WEB_IDENTITY_TOKEN_FILE are set, and Contrail uses the profile; "+
 			"to use the web identity, remove the profile", profile)
 	}
