@@ -32,8 +32,11 @@ func (s *Inspect) backlogFilter(g *inspect.Group, config *catalog.Group, k offse
 	}
 	filters := declaredFilters(s.store, g, config, k.Topic)
 	last, pulled := s.store.LastPulls.Get(k)
-	if last.Filter != nil {
-		filters = append(filters, last.Filter)
+	if pulled {
+		if len(filters) == 0 && !last.HasSteadyTags() { // two consumers may be taking turns
+			return nil
+		}
+		filters = append(filters, last.LatestFilter)
 	}
 	// Under another leader, a group that is now offline may have changed its subscription.
 	isCurrent := g.Online || pulled && last.Term == s.store.Shard.Term()

@@ -9,6 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/broker/service/pop"
+	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -134,6 +135,46 @@ func TestLongBacklogIsEstimatedAndThenExact(t *testing.T) {
 		firstQueue(s)
 		if q := firstQueue(s); q.Estimated || q.Lag != want || q.Unsettled() != n-at {
 			t.Fatalf("from offset %d: %+v, want a backlog of %d", at, q, want)
+		}
+	}
+}
+
+// A consumer with assign names no topic in its heartbeats, so the declared tags may be those of another consumer or of the settings.
+func TestBacklogFollowsPullsThatContradictTheDeclaredTags(t *testing.T) {
+	for _, expression := range []string{"*", "paid"} {
+		s := open(t, vfs.NewMem(), "log")
+		defer s.Close()
+		members := group.New()
+		s.SetMembership(members)
+		sendTagged(t, s, 1000, everyHundredth)
+		commit(t, s, "g", 0)
+		defer subscribe(members, "c1", "TAG", "refunded")()
+		for i, asked := range []string{"refunded", expression, expression} {
+			pullOnce(s, &PullRequest{Client: core.NewClient(addr, "remoting"), Group: "g", Topic: "orders",
+				SysFlag: PullSubscription, Subscription: asked}).Release()
+			if q := firstQueue(s); i > 0 && q.Lag != 1000 {
+				t.Errorf("after pull %d for %q: the backlog is %d, want 1000", i, asked, q.Lag)
+			}
+		}
+	}
+}
+
+// An autoscaler must be able to keep a group at zero consumers after its subscription has changed.
+func TestBacklogOfAnOfflineGroupFollowsItsNewTags(t *testing.T) {
+	s := open(t, vfs.NewMem(), "log")
+	defer s.Close()
+	sendTagged(t, s, 1000, everyHundredth)
+	commit(t, s, "g", 0)
+	start := time.Now().Add(-time.Hour)
+	for _, step := range []struct {
+		after time.Duration
+		tags  string
+		lag   int64
+	}{{0, "paid", 990}, {time.Second, "refunded", 1000}, {30 * time.Second, "refunded", 1000}, {2 * time.Minute, "refunded", 10}} {
+		filter, _ := s.store.Filters.Of("TAG", step.tags)
+		s.store.RecordPull(offset.Key{Group: "g", Topic: "orders"}, core.LastPull{Millis: start.Add(step.after).UnixMilli(), Filter: filter})
+		if q := firstQueue(s); q.Lag != step.lag {
+			t.Errorf("after %v: the backlog is %d, want %d", step.after, q.Lag, step.lag)
 		}
 	}
 }

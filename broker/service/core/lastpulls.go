@@ -22,7 +22,14 @@ type LastPull struct {
 	// Filter is the filter of the request. After a second request, it is nil unless all of them have selected the same tags.
 	Filter *Filter
 	Term   uint64 // the raft term in which the request arrived; set by RecordPull
+	// LatestFilter is the filter of the latest request alone; set by RecordPull.
+	LatestFilter *Filter
+	// tagsChangedAt is when a request last did not select the same tags as the one before it, in Unix ms.
+	tagsChangedAt int64
 }
+
+// HasSteadyTags reports whether the requests have selected the same tags for so long that any other consumer would have shown itself.
+func (p *LastPull) HasSteadyTags() bool { return p.Millis-p.tagsChangedAt >= ReadingFor.Milliseconds() }
 
 // LastPulls holds a LastPull for each consumer group and queue. It is safe for concurrent use, and
 // the zero value is ready to use.
@@ -58,7 +65,7 @@ const ReadingFor = time.Minute
 
 // RecordPull records p as the latest request for k. It does not allocate if k has had one before.
 func (s *Store) RecordPull(k offset.Key, p LastPull) {
-	p.Term = s.Shard.Term()
+	p.Term, p.LatestFilter = s.Shard.Term(), p.Filter
 	previous := s.LastPulls.swap(k, p)
 	if startsReading := p.Millis-previous.Millis >= ReadingFor.Milliseconds(); startsReading {
 		s.Changes.Groups.Add(k.Group)
@@ -76,11 +83,21 @@ func (l *LastPulls) swap(k offset.Key, p LastPull) (previous LastPull) {
 	if last == nil {
 		last = new(LastPull)
 		s.all[k] = last
-	} else if !p.Filter.SameTags(last.Filter) {
-		p.Filter = nil
+	} else {
+		p.follow(last)
 	}
 	previous, *last = *last, p
 	return previous
+}
+
+// follow carries over what the earlier requests for a queue have shown about the group's filter.
+func (p *LastPull) follow(last *LastPull) {
+	p.tagsChangedAt = last.tagsChangedAt
+	if !p.LatestFilter.SameTags(last.LatestFilter) {
+		p.Filter, p.tagsChangedAt = nil, p.Millis
+	} else if last.Filter == nil {
+		p.Filter = nil
+	}
 }
 
 // Finish records the outcome of the latest request for a queue, if there is one.
