@@ -963,6 +963,9 @@ explain.masked:
 explain.no-such-group:
   en: "No consumer group is called {what}."
   zh: "没有名为 {what} 的消费组。"
+explain.same-position:
+  en: "RocketMQ's tools put the leader's present address into an offset message ID. If one of them showed this ID for this cluster, look up {id}."
+  zh: "RocketMQ 的工具会把主节点的当前地址写入偏移量消息 ID。如果这个 ID 是工具为本集群显示的，请改查 {id}。"
 explain.no-such-message:
   en: "No message with the ID {what} was found."
   zh: "没有找到 ID 为 {what} 的消息。"

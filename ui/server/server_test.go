@@ -315,6 +315,15 @@ func TestForeignOffsetIDsAreNotFound(t *testing.T) {
 	if l.Stored != nil || len(l.Life.Messages) != 0 {
 		t.Errorf("%+v", l)
 	}
+	// The dashboard shows such an ID for a message that an earlier leader has stored.
+	explained := decode[api.Explanation](t, c.get(t, "/api/v1/explain?what="+foreign)).Text
+	if !strings.Contains(l.Life.Reason, own) || !strings.Contains(explained, own) {
+		t.Errorf("%q or %q does not name %s", l.Life.Reason, explained, own)
+	}
+	elsewhere := foreign[:len(foreign)-1] + "F"
+	if l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/"+elsewhere)); !strings.Contains(l.Life.Reason, "10.0.0.5:10911") {
+		t.Errorf("an ID of another broker: %q", l.Life.Reason)
+	}
 	wantProblem(t, c.get(t, "/api/v1/messages/"+foreign+"/body"), 404)
 	wantProblem(t, c.get(t, "/api/v1/messages/"+foreign+"/body?position=1000"), 404)
 }

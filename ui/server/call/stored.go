@@ -57,16 +57,38 @@ func isOwnHost(n *inspect.Node, addr string) bool {
 	return addr == n.StoreHost || brokerAt(n, addr) != ""
 }
 
-// ForeignHost returns the broker address in an offset message ID if it belongs to another broker. A
-// UNIQ_KEY has the same format, but has a process ID where an offset message ID has the upper half
-// of the port, which is 0.
-func ForeignHost(id string, n *inspect.Node) (string, bool) {
-	host, _, err := message.ParseOffsetID(id)
+// splitOffsetID returns the broker address and the log position in an offset message ID. A UNIQ_KEY has the same format,
+// but has a process ID where an offset message ID has the upper half of the port, which is 0.
+func splitOffsetID(id string) (host string, position int64, ok bool) {
+	addr, position, err := message.ParseOffsetID(id)
 	const portAt4 = 8
-	if err != nil || len(id) == 32 && id[portAt4:portAt4+4] != "0000" || host.Port() == 0 || isOwnHost(n, host.String()) {
+	isUniqKey := len(id) == 32 && id[portAt4:portAt4+4] != "0000"
+	return addr.String(), position, err == nil && !isUniqKey && addr.Port() != 0
+}
+
+// ForeignHost returns the broker address in an offset message ID if it belongs to another broker.
+func ForeignHost(id string, n *inspect.Node) (string, bool) {
+	host, _, ok := splitOffsetID(id)
+	if !ok || isOwnHost(n, host) {
 		return "", false
 	}
-	return host.String(), true
+	return host, true
+}
+
+// AtSamePosition returns the offset message IDs of the messages, at most one per broker group, whose log position is that
+// in id. RocketMQ's tools show a message with the address at which they reach the leader, so id may mean one of them. It may
+// also be from another cluster, or from a log that was lost.
+func (s *MessageStore) AtSamePosition(ctx context.Context, id string) (ids []string) {
+	_, position, ok := splitOffsetID(id)
+	if !ok {
+		return nil
+	}
+	for _, raw := range s.Broker.MessagesAt(ctx, position) {
+		if v, err := message.Parse(raw); err == nil {
+			ids = append(ids, OffsetID(v))
+		}
+	}
+	return ids
 }
 
 // At returns the message at a log position, if it has the given ID.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/journey"
@@ -56,6 +57,9 @@ func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Lif
 	}
 	x.Kind, x.Title = kindNothing, x.text(title, "what", call.Clip(x.What), "from", x.from, "to", x.to)
 	if life != nil {
+		for _, id := range x.c.Store.AtSamePosition(ctx, parse.ID(x.What)) {
+			x.add(x.text("same-position", "id", id), "/messages/"+id)
+		}
 		if p := life.Coverage.Complete(); !p.Holds() {
 			x.Title = x.textWithGap("message-unknown", p, "what", call.Clip(x.What))
 			if kind == "" {

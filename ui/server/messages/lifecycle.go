@@ -49,6 +49,18 @@ func Lifecycle(c *call.Call, ctx context.Context, id string) api.MessageLife {
 	return life
 }
 
+// whyUnknownOffsetID says where to find the message of an offset message ID that no stored message has, or returns "".
+func whyUnknownOffsetID(c *call.Call, ctx context.Context, id string, node *inspect.Node) string {
+	if others := c.Store.AtSamePosition(ctx, id); len(others) > 0 {
+		return "no stored message has this offset message ID; RocketMQ's tools put the leader's present address into the ID, " +
+			"so if one of them showed it for this cluster, look up " + strings.Join(others, " or ")
+	}
+	if host, ok := call.ForeignHost(id, node); ok {
+		return "this offset message ID belongs to broker " + host + ", not to " + node.StoreHost + "; use that broker's console"
+	}
+	return ""
+}
+
 // judge adds the broker's current state and the verdicts to the trail's records of a message.
 func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) api.MessageLife {
 	node := c.Broker.InspectNode()
@@ -70,10 +82,8 @@ func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) a
 	}
 	if len(out.Life.Messages) == 0 {
 		addOmitted(c.Omitted, &out.Life.Coverage)
-		if host, ok := call.ForeignHost(id, &node); ok && out.Life.Answer != trail.Failed {
-			out.Life.Answer = trail.NotRecorded
-			out.Life.Reason = "this offset message ID belongs to broker " + host + ", not to " + node.StoreHost +
-				"; use that broker's console"
+		if why := whyUnknownOffsetID(c, ctx, id, &node); why != "" && out.Life.Answer != trail.Failed {
+			out.Life.Answer, out.Life.Reason = trail.NotRecorded, why
 		}
 		return out
 	}

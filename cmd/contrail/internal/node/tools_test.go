@@ -4,11 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -76,8 +78,9 @@ func TestClusterCreatesTopicsAndNamesItsLeaderAsTheStoreHost(t *testing.T) {
 			confs[i].External.Brokers[name] = config.ExternalPort{Listen: addr, Advertise: strings.Replace(addr, "127.0.0.1", "localhost", 1)}
 		}
 	}
+	var stops []func()
 	for i := range confs {
-		runNode(t, confs[i])
+		stops = append(stops, runNode(t, confs[i]))
 	}
 	nodes := confs[0].Replication.Nodes
 	awaitFirstSend(t, nodes[0].Brokers["broker-a"])
@@ -87,5 +90,21 @@ func TestClusterCreatesTopicsAndNamesItsLeaderAsTheStoreHost(t *testing.T) {
 	for i := range confs {
 		awaitListedStoreHost(t, confs[i].External.Listen)
 		awaitListedStoreHost(t, nodes[i].NameServer)
+	}
+
+	// Contrail's own programs get the address of the node that stored the message.
+	body, err := admin.Do(nodes[0].Brokers["broker-a"], wire.QueryMessage, nil, rpc.Field{Name: "topic", Value: "orders"}, rpc.Field{Name: "key", Value: "order-1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	storer := slices.IndexFunc(confs[:], func(c config.Config) bool {
+		return nodes[c.Replication.ID-1].Brokers["broker-a"] == message.View(body).StoreHost().String()
+	})
+	stops[storer]()
+	for i := range confs {
+		if i != storer {
+			awaitListedStoreHost(t, confs[i].External.Listen)
+			awaitListedStoreHost(t, nodes[i].NameServer)
+		}
 	}
 }
