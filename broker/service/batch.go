@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/state/timer"
@@ -33,6 +34,7 @@ type Batch struct {
 	maySend  func(topic []byte) *core.Error // SendHeader.AuthorizeSend of the current request
 	at       int                            // index in Results of the current request
 	inner    bool                           // SendHeader.Inner of the current request
+	carried  bool                           // the current request brings a message from another site or broker
 	topic    *target                        // topic of the current request
 	queue    int32                          // queue ID of the current request
 	more     []byte                         // scratch space for the properties that the broker adds
@@ -286,6 +288,7 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, producer *sha
 	d.ReconsumeTimes = h.ReconsumeTimes
 	from, bytes := len(p.batch.Items), len(p.batch.Buf)
 	p.at, p.inner, p.topic, p.queue, p.maySend = at, h.Inner, t, q.ID, h.AuthorizeSend
+	p.carried = string(h.ProducerGroup) == entry.ResendProducer || string(h.ProducerGroup) == entry.MigrationProducer
 	if h.Batch {
 		err = p.putBatch(&d, t, q, producer, h.ReceivedMicros, body)
 		p.keepID(message.Property(h.Properties, message.PropUniqKey))
@@ -305,10 +308,7 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, producer *sha
 
 func (p *Batch) putOne(d *message.Draft, t *target, q *queue.Queue, producer *shard.Producer, received int64,
 	batch bool) *core.Error {
-	limit := message.MaxProperties
-	if isCopy := p.inner || bytes.HasPrefix(d.Topic, retryPrefix); isCopy && !batch { // what was accepted must be able to retry
-		limit = message.MaxStoredProperties
-	}
+	limit := p.propertiesLimit(d.Topic, batch)
 	err := checkProperties(len(d.Properties), len(d.More), limit)
 	if err != nil {
 		return err
@@ -354,6 +354,20 @@ func (p *Batch) putOne(d *message.Draft, t *target, q *queue.Queue, producer *sh
 		p.keepID(props.uniqKey)
 	}
 	return nil
+}
+
+// propertiesLimit returns the limit for a message of the current request. A copy has more properties than its original, and
+// must not be rejected for them.
+func (p *Batch) propertiesLimit(topic []byte, batch bool) int {
+	switch {
+	case batch:
+		return message.MaxProperties
+	case p.inner || bytes.HasPrefix(topic, retryPrefix):
+		return message.MaxStoredProperties
+	case p.carried:
+		return message.MaxRetryProperties
+	}
+	return message.MaxProperties
 }
 
 // keepID sets the current request's Result.TransactionID. The IDs are copied to a compact buffer, because the messages are no longer

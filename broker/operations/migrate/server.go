@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
@@ -150,7 +151,7 @@ func (s *server) config() (map[string]string, error) {
 func (s *server) before(release string) bool { return s.version.Load() < wire.VersionOrdinal(release) }
 
 func (s *server) send(d *message.Draft, maxRetries int32) error {
-	_, err := s.do(wire.SendMessage, d.Body, "producerGroup", "contrail-migrate", "topic", string(d.Topic),
+	_, err := s.do(wire.SendMessage, d.Body, "producerGroup", entry.MigrationProducer, "topic", string(d.Topic),
 		"defaultTopic", service.DefaultTopic, "defaultTopicQueueNums", 1, "queueId", d.QueueID, "sysFlag", d.SysFlag,
 		"bornTimestamp", d.BornTime, "flag", d.Flag, "properties", string(d.Properties), "reconsumeTimes", d.ReconsumeTimes,
 		"maxReconsumeTimes", maxRetries)

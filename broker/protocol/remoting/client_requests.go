@@ -104,6 +104,9 @@ type outboundRequest struct {
 
 func (c *conn) request(code int32, fields []rpc.Field, body []byte, timeout time.Duration,
 	done func(*reply, *service.Error)) {
+	if code == wire.ConsumeDirectly {
+		body = decodable(body)
+	}
 	opaque, err := c.outbound.add(timeout, done)
 	if err != nil {
 		done(nil, err)

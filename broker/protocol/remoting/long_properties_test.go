@@ -9,18 +9,20 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
 // A longMessage is one with the longest properties that the broker accepts.
 type longMessage struct {
 	*client
-	value string
+	broker, value string
 }
 
 func sendLong(t *testing.T, sysFlag string, properties ...string) (m longMessage, sent *wire.Frame) {
 	t.Parallel()
-	m.client = start(t).client()
+	b := start(t)
+	m.client, m.broker = b.client(), b.server.Addr().String()
 	m.ok(wire.UpdateGroup, `{"groupName":"g","consumeEnable":true,"retryQueueNums":1,"retryMaxTimes":1}`)
 	for n := 32700; ; n-- {
 		m.value = strings.Repeat("x", n)
@@ -68,6 +70,32 @@ func TestLongPropertiesAreSentBackAndResent(t *testing.T) {
 	m.pull("%DLQ%g", 0)
 	m.ok(wire.ResendDeadLetter, "", "consumerGroup", "g", "offset", "0")
 	m.sendBack(m.pull("%RETRY%g", 1))
+}
+
+func TestLongPropertiesAreConsumedDirectly(t *testing.T) {
+	m, _ := sendLong(t, "0")
+	m.sendBack(m.pull("orders", 0))
+	retry := m.pull("%RETRY%g", 0)
+	consumer := startFakeClient(t, m.broker, respondWith(&fakeResponse{body: "{}"}))
+	consumer.do(wire.Heartbeat, heartbeatBody("one", "g", "orders"))
+	id := message.AppendOffsetID(nil, retry.StoreHost(), retry.Position())
+	m.ok(wire.ConsumeDirectly, "", "consumerGroup", "g", "clientId", "one", "topic", "orders", "msgId", string(id))
+	if run := views(t, consumer.received(wire.ConsumeDirectly).Body)[0].Properties(); len(run) > math.MaxInt16 {
+		t.Errorf("the consumer got %d bytes of properties", len(run))
+	}
+}
+
+// A promotion and a migration send a stored message again, with an ID, a due time or a mark that it did not have.
+func TestLongPropertiesAreCarriedOver(t *testing.T) {
+	m, _ := sendLong(t, "0")
+	run := encodeProperties("long", m.value, "UNIQ_KEY", strings.Repeat("A", 32))
+	if f := m.do(wire.SendMessageV2, "parcel", sendFields("orders", "i", run)...); f.Code == 0 {
+		t.Error("an application may exceed the limit")
+	}
+	for i, producer := range []string{entry.ResendProducer, entry.MigrationProducer} {
+		m.ok(wire.SendMessageV2, "parcel", sendFields("orders", "a", producer, "i", run)...)
+		m.pull("orders", 1+i)
+	}
 }
 
 func TestLongPropertiesAreRevived(t *testing.T) {

@@ -150,3 +150,6 @@ func (b *Batch) Messages(f func(at int, v message.View, o Origin) error) error {
 
 // ResendProducer is the producer group that resends the messages that a promotion has left out.
 const ResendProducer = "contrail-site-lost"
+
+// MigrationProducer is the producer group that copies scheduled messages, retries and dead letters from Apache RocketMQ.
+const MigrationProducer = "contrail-migrate"

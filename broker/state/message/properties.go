@@ -69,7 +69,8 @@ const (
 	// MaxProperties applies to a new message, and to whatever a remoting client receives. RocketMQ's clients read the length as a
 	// signed 16-bit integer.
 	MaxProperties = 32767
-	// MaxRetryProperties applies to a message that a consumer sends to its retry topic, with the properties that it has added.
+	// MaxRetryProperties applies to a message that a consumer sends to its retry topic, with the properties that it has added, and
+	// to one that is sent again after a promotion or in a migration.
 	MaxRetryProperties = 40 << 10
 	// MaxStoredProperties applies to the broker's own copies, such as retries and dead letters. See Decodable.
 	MaxStoredProperties = 65535
