@@ -2,6 +2,7 @@
 # Usage: deps.sh check TIER      fails with a list of what the tier (test, integration or all) needs and is missing
 #        deps.sh need TOOL...    does the same for single tools
 #        deps.sh install TIER    installs the Debian packages that the tier is missing
+#        deps.sh fetch DIR       installs the missing programs that conda-forge has into DIR/bin, if micromamba is there
 #
 # This is the only test script that changes the system, and only `install` does.
 set -euo pipefail
@@ -37,6 +38,18 @@ package() {
   esac
 }
 
+# conda_package prints the conda-forge package of a tool that Debian lacks, or nothing.
+conda_package() {
+  case $1 in
+    cargo) echo rust ;;
+    helm) echo kubernetes-helm ;;
+    kube-*) echo kubernetes-server ;;
+    kubectl) echo kubernetes-client ;;
+    etcd | coredns | docker-compose) echo "$1" ;;
+    weed) echo seaweedfs ;;
+  esac
+}
+
 advice() {
   case $1 in
     root) echo "run these tests as root" ;;
@@ -45,13 +58,9 @@ advice() {
     arm64-binfmt) echo "run \`make test-deps TIER=all\` as root to register QEMU for arm64 programs" ;;
     cgroup-v1) echo "boot with systemd.unified_cgroup_hierarchy=0; the chaos tests limit disk, memory and CPU with it" ;;
     windows-jdk) echo "install micromamba, which downloads a JDK for Windows from conda-forge, or set WINDOWS_JDK to one" ;;
-    cargo) echo "install Rust with rustup" ;;
-    helm) echo "install Helm (conda-forge package kubernetes-helm), or set HELM" ;;
-    kube-*) echo "install $1 (conda-forge package kubernetes-server)" ;;
-    kubectl) echo "install kubectl (conda-forge package kubernetes-client)" ;;
-    etcd | coredns) echo "install $1 (conda-forge package $1)" ;;
-    docker-compose) echo "install Docker Compose 2 (conda-forge package docker-compose), or set COMPOSE" ;;
-    weed) echo "install SeaweedFS (conda-forge package seaweedfs), or set WEED" ;;
+    cargo | helm | kube* | etcd | coredns | docker-compose | weed)
+      echo "install micromamba, with which \`make test-all\` gets the conda-forge package $(conda_package "$1"), or put $1 on the PATH"
+      ;;
     *) echo "install the Debian package $(package "$1"), or run \`make test-deps${tier_option:-}\` as root" ;;
   esac
 }
@@ -114,6 +123,22 @@ install() {
   fi
 }
 
+# fetch DIR TOOL... installs the missing tools that conda-forge has. DIR/bin must be on the PATH.
+fetch() {
+  local directory=$1 tool name action=create packages=()
+  shift
+  for tool in "$@"; do
+    name=$(conda_package "$tool")
+    if [ -z "$name" ] || present "$tool"; then continue; fi
+    packages+=("$name")
+  done
+  if [ ${#packages[@]} = 0 ] || ! present micromamba; then return 0; fi # check names what is missing
+  mapfile -t packages < <(printf '%s\n' "${packages[@]}" | sort -u)
+  if [ -d "$directory/conda-meta" ]; then action=install; fi
+  echo "installing ${packages[*]} into $directory"
+  micromamba $action --yes --quiet --prefix "$directory" --override-channels --channel conda-forge "${packages[@]}"
+}
+
 # register_arm64 lets the kernel run arm64 programs with QEMU. With systemd, installing the package has done this.
 register_arm64() {
   local formats=/proc/sys/fs/binfmt_misc
@@ -122,7 +147,7 @@ register_arm64() {
 }
 
 usage() {
-  sed -n '2,4s/^# //p' "$0" >&2
+  sed -n '2,5s/^# //p' "$0" >&2
   exit 2
 }
 
@@ -130,6 +155,7 @@ usage() {
 action=$1
 shift
 case $action:$1 in
+  fetch:*) fetch "$1" "${all_tools[@]}"; exit ;;
   need:*) tools=("$@") tier_option=" TIER=all" ;;
   check:test | install:test) tools=("${test_tools[@]}") ;;
   check:integration | install:integration) tools=("${integration_tools[@]}") ;;

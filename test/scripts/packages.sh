@@ -29,7 +29,7 @@ esac
 format='{{join .GoFiles " "}} {{join .TestGoFiles " "}} {{join .XTestGoFiles " "}}'
 listed=$("${GO:-go}" list -e -tags integration -f "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} $format{{end}}" \
   ./cmd/contrail/internal/node ./tracing/... ./test/reconciliation ./dashboards/... ./broker/simulation \
-  ./cmd/contrail ./test/workloads . ./{broker,cmd,alerts,diagnostics,ui}/... ./test/chaos ./test/previews)
+  ./cmd/contrail ./test/workloads . ./{broker,cmd,alerts,diagnostics,ui}/... ./test/chaos ./test/previews ./test/scripts)
 dirs=()
 while read -r package names; do
   dir=.${package#github.com/contrailmq/contrail}

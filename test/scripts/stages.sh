@@ -1,31 +1,78 @@
 #!/usr/bin/env bash
-# Usage: stages.sh [--keep-going] STAGE...
+# Usage: stages.sh [--keep-going] [--resume] STAGE...
 #
 # Runs make targets one after the other and prints the result and the time of each. A stage may have several targets and variables, as in
 # 'fuzz FUZZ=2s'. The first failure ends the run, unless --keep-going is given.
+#
+# With --resume, a stage that has already passed on the same files is skipped, unless FRESH is set.
 #
 # A stage that starts with + runs beside the following ones at the lowest priority, and its output is printed at the end.
 # It may stall for a minute, so use + only for a stage that does not depend on timing.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
-keep_going=false
-if [ "$1" = --keep-going ]; then
-  keep_going=true
+keep_going=false resume=false
+while true; do
+  case $1 in
+    --keep-going) keep_going=true ;;
+    --resume) resume=true ;;
+    *) break ;;
+  esac
   shift
-fi
+done
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 line() { printf '%-16s %-6s %3d min %02d s\n' "$1" "$2" $(($3 / 60)) $(($3 % 60)); }
 
+# tree prints a hash of the files that git does not ignore, whether or not they are committed.
+tree() {
+  local index
+  index=$(mktemp -u -p "$work")
+  GIT_INDEX_FILE=$index git read-tree HEAD && GIT_INDEX_FILE=$index git add --all && GIT_INDEX_FILE=$index git write-tree
+}
+
+# passed is the file that lists the stages that have passed, each with its seconds. It is empty if nothing is resumed.
+passed=
+if $resume && tested=$(tree 2> /dev/null); then
+  # A run with fewer seeds or selected tests must not stand in for a full one.
+  read -r selection _ < <(cksum <<< "${SAMPLE:-}|${SEEDS:-}|${FROM:-}|${FUZZ:-}|${FLAGS:-}|${ONLY:-}|${APACHE:-}|${GOFLAGS:-}")
+  passed=${CONTRAIL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/contrail}/passed/$tested-$selection
+  mkdir -p "$(dirname "$passed")"
+  if [ -n "${FRESH:-}" ]; then rm -f "$passed"; fi
+  touch "$passed"
+elif $resume; then
+  echo "This is not a git clone, so every stage runs."
+fi
+
+# earlier STAGE prints the seconds in which a stage has passed before, or nothing.
+earlier() {
+  [ -z "$passed" ] || awk -F '\t' -v stage="$1" '$1 == stage { print $2; exit }' "$passed"
+}
+
+# remember STAGE SECONDS records that a stage has passed, unless the files have changed since the start.
+remember() {
+  [ -n "$passed" ] || return 0
+  if [ "$(tree)" = "$tested" ]; then
+    printf '%s\t%d\n' "$1" "$2" >> "$passed"
+  else
+    echo "The files have changed, so \`make $1\` will run again next time. See \`git status\`."
+  fi
+}
+
 # run NICENESS STAGE runs a stage and adds its line to the summary.
 run() {
-  local arguments started=$SECONDS result=ok
-  echo "=== make $2"
+  local arguments seconds started=$SECONDS result=ok
   read -ra arguments <<< "$2"
+  seconds=$(earlier "$2")
+  if [ -n "$seconds" ]; then
+    echo "$(line "${arguments[0]}" ok "$seconds"), in an earlier run" >> "$work/summary"
+    return 0
+  fi
+  echo "=== make $2"
   nice -n "$1" make "${arguments[@]}" || result=FAILED
-  line "${arguments[0]}" $result $((SECONDS - started)) >> "$work/summary"
-  [ $result = ok ]
+  seconds=$((SECONDS - started))
+  line "${arguments[0]}" $result $seconds >> "$work/summary"
+  [ $result = ok ] && remember "$2" $seconds
 }
 
 status=0 background=()
