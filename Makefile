@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help build console dist release run cluster cluster-stop bench compare clean
+.PHONY: help stages build console dist release run cluster cluster-stop bench compare clean
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint platforms lint-go lint-web lint-extra unit unit-go unit-web smoke demo
 .PHONY: tools race no-race integration incidents migrate-short browser states e2e secured recordings
@@ -15,12 +15,15 @@ OF      ?= 24.8
 UI      := ui/web
 NPM     := $(UI)/node_modules/.package-lock.json
 SOURCES := $(shell find $(UI)/src $(UI)/public $(UI)/index.html $(UI)/vite.config.ts $(UI)/package-lock.json ui/api/openapi.json -type f ! -name schema.ts 2>/dev/null)
-VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+VERSION := $(shell deploy/version.sh)
 # SAMPLE selects the cases that the large sweeps run; SAMPLE=all runs every case.
 SAMPLE  ?= $(shell git rev-parse --short=8 HEAD 2>/dev/null || echo none)
 export CONTRAIL_SAMPLE := $(SAMPLE)
 # With -trimpath, all clones on a machine share their compiled packages and lint results.
 export GOFLAGS := $(sort -trimpath $(shell $(GO) env GOFLAGS 2>/dev/null))
+# The programs that `make test-all` has fetched come last, so that those of the system win.
+FETCHED := $(or $(CONTRAIL_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/contrail)/tools
+export PATH := $(PATH):$(FETCHED)/bin
 CODE    := alerts broker cmd dashboards deploy diagnostics test tracing ui
 
 packages    = $(or $(shell GO=$(GO) test/scripts/packages.sh $(1)),$(error cannot list the packages))
@@ -32,8 +35,14 @@ GOBUILD     = @$(TOOLENV) GO=$(GO) deploy/build.sh $@
 GOVET       = $(TOOLENV) $(GO) vet
 STATICCHECK = $(TOOLENV) GOMEMLIMIT=2GiB $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.7.0
 
-help: ## list the targets
-	@grep -hE '^[a-z0-9-]+:.*##|^# Stages' Makefile | sed -e 's/:.*##/\t/' -e 's/^# /\n/' | expand -t 18
+# `make` lists these targets in this order, and `make stages` the others.
+EVERYDAY := run cluster cluster-stop build dist test lint test-integration test-all clean stages
+
+help:
+	@for target in $(EVERYDAY); do sed -n "s/^$$target:.*## /$$target\t/p" Makefile; done | expand -t 18
+
+stages: ## list the other targets: benchmarks, releases, and the stages of each test tier
+	@grep -hE '^[a-z0-9-]+:.*##|^# Stages' Makefile | grep -v $(EVERYDAY:%=-e '^%:') | sed -e 's/:.*## /\t/' -e 's/^# /\n/' | expand -t 18
 
 build: bin/contrail bin/contrail-demo bin/contrail-bench ## build the programs, with the console embedded
 
@@ -43,7 +52,7 @@ console: $(UI)/dist/index.html ## rebuild the embedded console after changing ui
 dist: ## build the packages for Linux, macOS and Windows on amd64 and arm64; SYSTEMS=linux and ARCH=arm64 select
 	@deploy/dist.sh $(VERSION) $(ARCH)
 
-release: ## tag the current commit as VERSION=v1.2.3
+release: ## tag the current commit with the source's version
 	@deploy/release.sh $(VERSION)
 
 run: bin/contrail bin/contrail-demo ## run one node with demo traffic, and print the console URL
@@ -83,8 +92,8 @@ test-integration: tools ## the race detector, official clients, failover, incide
 	@test/scripts/stages.sh $(INTEGRATION)
 
 # The slow tests come first, because CI does not run them and so they are the most likely to fail.
-test-all: tools-all ## every slow test, then all of the above; needs root
-	@SAMPLE=all test/scripts/stages.sh --keep-going $(ALL) lint demo $(TEST) $(INTEGRATION)
+test-all: tools-all ## every slow test, then all other tiers; resumes unless FRESH=1; needs root
+	@SAMPLE=all test/scripts/stages.sh --keep-going --resume $(ALL) lint demo $(TEST) $(INTEGRATION)
 
 test-deps: ## install the Debian packages for test-integration, or with TIER=all for test-all; needs root
 	@test/scripts/deps.sh install $(or $(TIER),integration)
@@ -183,6 +192,7 @@ recordings: $(NPM) library bin/contrail-demo bin/test/stager ## record the respo
 race-all exhaustive more-clients live-incidents versions sharded real-servers standby handlers: export CONTRAIL_SAMPLE := all
 
 tools-all:
+	@test/scripts/deps.sh fetch "$(FETCHED)"
 	@test/scripts/deps.sh check all
 
 # The tests that call every API operation take too long under the race detector.
@@ -288,7 +298,7 @@ $(UI)/dist/index.html: $(NPM) $(SOURCES)
 	cd $(UI) && npm run --silent build
 
 bin/contrail: FORCE
-	$(GOBUILD) cmd/contrail -ldflags "-X main.version=$(VERSION)"
+	$(GOBUILD) cmd/contrail
 
 bin/contrail-bench: FORCE
 	$(GOBUILD) cmd/contrail-bench

@@ -123,7 +123,7 @@ func TestMainOnlyListsTheCommands(t *testing.T) {
 			return true
 		})
 	}
-	if want := []string{"version", "main", "exit", "rootCommand"}; !slices.Equal(declared, want) || commands != 1 {
+	if want := []string{"main", "exit", "rootCommand"}; !slices.Equal(declared, want) || commands != 1 {
 		t.Errorf("package main declares %v and %d commands, want %v and only the root; move the rest to its subject's package",
 			declared, commands, want)
 	}

@@ -6,6 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 version=$1
 shift
+deploy/version.sh "$version" > /dev/null # another one only changes the names of the packages
 [ $# -gt 0 ] || set -- amd64 arm64
 read -ra systems <<< "${SYSTEMS:-linux darwin windows}"
 for arch in "$@"; do
@@ -21,7 +22,7 @@ package() {
   # Linux keeps Go's default. With cgo, host names and users are looked up through the C library, as nsswitch.conf asks.
   local settings=("GOOS=$os" "GOARCH=$arch")
   if [ "$os" != linux ]; then settings+=(CGO_ENABLED=0); fi
-  env "${settings[@]}" "${GO:-go}" build -ldflags "-X main.version=$version" -o "dist/$name/" ./cmd/contrail
+  env "${settings[@]}" "${GO:-go}" build -o "dist/$name/" ./cmd/contrail
   # Include the files that the manual links to, at the same paths as in the repository.
   mkdir -p "dist/$name"/{deploy,ui/api,alerts/prometheus,dashboards}
   cp -r deploy/{compose,helm,prometheus,grafana} "dist/$name/deploy/"

@@ -7,11 +7,11 @@ import (
 	"net/url"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/cmd/contrail/alerting"
 	"github.com/contrailmq/contrail/cmd/contrail/backups"
 	"github.com/contrailmq/contrail/cmd/contrail/clusters"
@@ -34,11 +34,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
-// version is set by the linker.
-var version = "dev"
-
 func main() {
-	cli.SetVersion(version)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if o, child, err := engine.ChildOptionsFromEnv(); child { // a node started this process to run its trail engine
@@ -75,7 +71,7 @@ func rootCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "contrail", Short: "An observability-first message broker for RocketMQ clients",
 		Example:      "  contrail serve\n  contrail topic create orders\n  contrail produce orders hello",
-		SilenceUsage: true, SilenceErrors: true, Version: strings.TrimSuffix(cli.Version+" "+cli.Revision, " unknown"),
+		SilenceUsage: true, SilenceErrors: true, Version: release.Full(),
 	}
 	connect.Define(c)
 	cli.AddTask(c, "Get started",

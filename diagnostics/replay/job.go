@@ -82,10 +82,10 @@ type Registry interface {
 // therefore stored with this prefix in its message ID, which makes them select nothing.
 const byReportsMark = "by-reports:"
 
-// byFlowMark does the same for a selection by a flow. It differs because release c14d14d6 removes the other mark.
+// byFlowMark does the same for a selection by a flow. It differs because release 0.5.0 removes the other mark.
 const byFlowMark = "by-flow:"
 
-// byFlowIDsMark does the same for a flow that is followed by business IDs, in which release e2119eae would follow the keys.
+// byFlowIDsMark does the same for a flow that is followed by business IDs, in which release 0.6.0 would follow the keys.
 const byFlowIDsMark = "by-flow-ids:"
 
 // byChangesMark does the same for a flow that changes a prefix, in which that release would replay the keys that have arrived.

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Release c14d14d6 takes a selection by a flow for one of all stored messages, and drops its steps when it saves the job.
+// Release 0.5.0 takes a selection by a flow for one of all stored messages, and drops its steps when it saves the job.
 func TestAnEarlierReleaseSelectsNothingOfAFlow(t *testing.T) {
 	var j Job
 	j.Request.Selection = Selection{By: SelectUnfollowed, Next: []string{"bookings"}}
@@ -19,7 +19,7 @@ func TestAnEarlierReleaseSelectsNothingOfAFlow(t *testing.T) {
 	}
 }
 
-// Release e2119eae removes the mark of a flow, and would then compare the keys instead of the business IDs.
+// Release 0.6.0 removes the mark of a flow, and would then compare the keys instead of the business IDs.
 func TestAnEarlierReleaseSelectsNothingOfAFlowByID(t *testing.T) {
 	var j Job
 	j.Request.Selection = Selection{By: SelectUnfollowed, Next: []string{"bookings"}, IDField: "orderSn"}
@@ -32,7 +32,7 @@ func TestAnEarlierReleaseSelectsNothingOfAFlowByID(t *testing.T) {
 	}
 }
 
-// Release e2119eae would ignore the change, and replay the keys that have arrived with the other prefix.
+// Release 0.6.0 would ignore the change, and replay the keys that have arrived with the other prefix.
 func TestAnEarlierReleaseSelectsNothingOfAFlowThatChangesAPrefix(t *testing.T) {
 	var j Job
 	j.Request.Selection = Selection{By: SelectUnfollowed, Next: []string{"bookings"}, PrefixChanges: "=PAY_"}

@@ -16,7 +16,7 @@ func TestAllTogether(t *testing.T) {
 	t.Parallel()
 	previous := os.Getenv("CONTRAIL_PREVIOUS")
 	if previous == "" {
-		t.Fatal("CONTRAIL_PREVIOUS must name the program of commit 26bd5861: run `make features`")
+		t.Fatal("CONTRAIL_PREVIOUS must name the program of release 0.4.0: run `make features`")
 	}
 	c := startCluster(t, harness.ClusterOptions{Program: previous, Extra: "  keepBytes: 64MiB\n"})
 	c.createTopic("payments", "--keep-for", "1y", "--dedup-window", "1h")

@@ -19,7 +19,7 @@ import (
 func startOldCluster(t *testing.T) *cluster {
 	old := os.Getenv("CONTRAIL_OLD")
 	if old == "" {
-		t.Fatal("CONTRAIL_OLD must name the program of commit ab8b3bc1: run `make features`")
+		t.Fatal("CONTRAIL_OLD must name the program of release 0.3.0: run `make features`")
 	}
 	return startCluster(t, harness.ClusterOptions{Program: old})
 }

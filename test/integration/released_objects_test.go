@@ -17,8 +17,8 @@ import (
 )
 
 // TestReleasedObjects checks that a release's registry and audit log are the same before and after a change, which
-// converts those of ab8b3bc1. objects.txt lists what the release's API returned.
-func TestReleasedObjects(t *testing.T) { eachRelease(t, "ab8b3bc1", checkReleasedObjects) }
+// converts those of 0.3.0. objects.txt lists what the release's API returned.
+func TestReleasedObjects(t *testing.T) { eachRelease(t, "0.3.0", checkReleasedObjects) }
 
 func checkReleasedObjects(t *testing.T, r release) {
 	listed, err := os.ReadFile(r.file("objects.txt"))

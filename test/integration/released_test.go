@@ -26,31 +26,31 @@ import (
 // Each directory in testdata/released holds what one release stored after a minute of demo traffic, and a description
 // (said.txt, backup.txt) of what that release's API and broker returned for it. To write a description again:
 //
-//	CONTRAIL_BINARY=/path/to/release go test -tags integration ./test/integration -run Released/COMMIT -say
+//	CONTRAIL_BINARY=/path/to/release go test -tags integration ./test/integration -run Released/VERSION -say
 var say = flag.Bool("say", false, "write the description of the released data instead of only checking it")
 
 // A release names a directory in testdata/released.
 type release struct {
-	commit string
-	end    int64 // time of the last write, in ms; later messages are retries and timers that fire after the start
+	version string
+	end     int64 // time of the last write, in ms; later messages are retries and timers that fire after the start
 }
 
-// releases lists the releases, oldest first. The descriptions of ab8b3bc1 and 26bd5861 were written by c14d14d6.
-var releases = []release{{"6546c8c", 1798089532537}, {"ffa14c17", 1798310916000}, {"ab8b3bc1", 1798586114000},
-	{"26bd5861", 1798747543000}, {"c14d14d6", 1798884723000}, {"e2119eae", 1799037459000}}
+// releases lists the releases, oldest first. The descriptions of 0.3.0 and 0.4.0 were written by 0.5.0.
+var releases = []release{{"0.1.0", 1798089532537}, {"0.2.0", 1798310916000}, {"0.3.0", 1798586114000},
+	{"0.4.0", 1798747543000}, {"0.5.0", 1798884723000}, {"0.6.0", 1799037459000}}
 
 var newestRelease = releases[len(releases)-1]
 
 func (r release) file(name string) string {
-	return filepath.Join("testdata", "released", r.commit, name)
+	return filepath.Join("testdata", "released", r.version, name)
 }
 
-// eachRelease runs a subtest for the releases from the commit first on. The older ones take turns in a sample, but the
+// eachRelease runs a subtest for the releases from the version first on. The older ones take turns in a sample, but the
 // newest always runs, because most upgrades start from it.
 func eachRelease(t *testing.T, first string, test func(*testing.T, release)) {
 	t.Parallel()
-	for i, r := range releases[slices.IndexFunc(releases, func(r release) bool { return r.commit == first }):] {
-		t.Run(r.commit, func(t *testing.T) {
+	for i, r := range releases[slices.IndexFunc(releases, func(r release) bool { return r.version == first }):] {
+		t.Run(r.version, func(t *testing.T) {
 			if r != newestRelease {
 				testenv.InTurn(t, i%testenv.Turns)
 			}
@@ -73,7 +73,7 @@ func (r release) restore(t *testing.T, flags ...string) func(conf string) {
 
 // TestReleasedData checks that this version opens what each release stored, and returns all that the release returned.
 func TestReleasedData(t *testing.T) {
-	eachRelease(t, "6546c8c", func(t *testing.T, r release) {
+	eachRelease(t, "0.1.0", func(t *testing.T, r release) {
 		p := harness.Start(t, harness.Options{Trail: "embedded", Data: r.file("data.tar.gz"), Extra: observe})
 		checkReleased(t, p, r.end, r.file("said.txt"))
 	})
@@ -81,7 +81,7 @@ func TestReleasedData(t *testing.T) {
 
 // TestReleasedBackup is like TestReleasedData, but restores a backup that a release wrote.
 func TestReleasedBackup(t *testing.T) {
-	eachRelease(t, "ffa14c17", func(t *testing.T, r release) {
+	eachRelease(t, "0.2.0", func(t *testing.T, r release) {
 		p := harness.Start(t, harness.Options{Trail: "embedded", KeepAll: true, Extra: observe, Before: r.restore(t)})
 		checkReleased(t, p, r.end, r.file("backup.txt"))
 	})

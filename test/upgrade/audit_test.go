@@ -95,7 +95,7 @@ func TestRulesSilencesAndAuditLogSurvive(t *testing.T) {
 func TestUpgradeConvertsRegistryAndAuditLog(t *testing.T) {
 	old := os.Getenv("CONTRAIL_SETTINGS")
 	if old == "" {
-		t.Fatal("CONTRAIL_SETTINGS must name the program of release ab8b3bc1: run `make upgrade`")
+		t.Fatal("CONTRAIL_SETTINGS must name the program of release 0.3.0: run `make upgrade`")
 	}
 	c := harness.StartCluster(t, harness.ClusterOptions{Program: old})
 	c.AwaitBalanced()

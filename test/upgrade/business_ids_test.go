@@ -27,7 +27,7 @@ func TestMain(m *testing.M) { enginetest.Main(m) }
 func TestUpgradeIndexesBusinessIDs(t *testing.T) {
 	old := os.Getenv("CONTRAIL_WITHOUT_IDS")
 	if old == "" {
-		t.Fatal("CONTRAIL_WITHOUT_IDS must name the program of commit e2119eae: run `make upgrade`")
+		t.Fatal("CONTRAIL_WITHOUT_IDS must name the program of release 0.6.0: run `make upgrade`")
 	}
 	t.Run("one node", func(t *testing.T) {
 		upgradeWithIDs(t, harness.ClusterOptions{Program: old, Trail: "embedded", Alone: true})

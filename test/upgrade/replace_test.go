@@ -18,7 +18,7 @@ import (
 func TestReplacementWithTwoVersions(t *testing.T) {
 	old := os.Getenv("CONTRAIL_WITHOUT_PLANNER")
 	if old == "" {
-		t.Fatal("CONTRAIL_WITHOUT_PLANNER must name the program of release e2119eae: run `make upgrade`")
+		t.Fatal("CONTRAIL_WITHOUT_PLANNER must name the program of release 0.6.0: run `make upgrade`")
 	}
 	for name, programs := range map[string][2]string{"the release leads": {old, harness.Binary(t)}, "this version leads": {harness.Binary(t), old}} {
 		t.Run(name, func(t *testing.T) {

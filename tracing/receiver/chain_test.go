@@ -69,7 +69,7 @@ func TestABugInAnExceptBlockIsItsOwnError(t *testing.T) {
 	}
 }
 
-// Users keep IDs in tickets and scripts. These are the fingerprints that e2119eae computed.
+// Users keep IDs in tickets and scripts. These are the fingerprints that 0.6.0 computed.
 func TestReleasedIDs(t *testing.T) {
 	for message, want := range map[string]string{"no rate for CHF": "de969970dabe7e7d", "用户余额不足": "3cd82b8a4217e579",
 		"商品【苹果】库存不足，订单号：17": "12174733d5b28054", "订单状态不正确": "35fa4c0b64a6b313"} {

@@ -9,7 +9,7 @@ const BrokerGroupRemoved = "broker-group-removed"
 type Removal struct {
 	Broker        string
 	RetiredMicros int64
-	// AtMicros is 0 if release e2119eae removed the group. It is then also unknown whether the removal was forced, and whether
+	// AtMicros is 0 if release 0.6.0 removed the group. It is then also unknown whether the removal was forced, and whether
 	// the trail has the end of the group's log.
 	AtMicros int64
 	Forced   bool     // and not known to have discarded nothing

@@ -188,7 +188,7 @@ func (goal Writable) next(s *State) (d Decision) {
 	}
 	meta, abandon := &s.Groups[0], inspect.ClusterChange{Kind: inspect.AbandonRemoval, Group: g.Name}
 	_, retired := s.Topology.Retired[g.Name]
-	// Release e2119eae rejects AbandonRemoval. Undoing the retirement rules out a removal too, but moves ordering keys to other queues,
+	// Release 0.6.0 rejects AbandonRemoval. Undoing the retirement rules out a removal too, but moves ordering keys to other queues,
 	// so that is left to the operator.
 	mayReject := s.runsOtherVersion(meta.Leader)
 	switch {

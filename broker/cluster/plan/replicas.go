@@ -54,7 +54,7 @@ func (goal Replicas) next(s *State) Decision {
 // RequestLifetime is how long a group's own request for other replicas is pursued.
 const RequestLifetime = 24 * time.Hour
 
-// lapsed returns why a request must be abandoned, or "". A leader of release e2119eae does not know the request, so it leaves it in place
+// lapsed returns why a request must be abandoned, or "". A leader of release 0.6.0 does not know the request, so it leaves it in place
 // when the operator cancels it there.
 func lapsed(r shard.MemberRequest, m shard.Members, now time.Time) string {
 	switch {
@@ -110,7 +110,7 @@ func (s *State) advance(g *Group, m move) Decision {
 	case m.to != 0 && (s.isDown(m.to) || s.fitness(m.to) == inspect.CannotStore):
 		return s.targetUnusable(g, m)
 	}
-	// A leader of release e2119eae waits a day for an abandoned learner. Any other removes it first, and at once.
+	// A leader of release 0.6.0 waits a day for an abandoned learner. Any other removes it first, and at once.
 	abandoned := func(id uint64) bool { return s.isDown(id) && !s.needs(g, id) }
 	if i := slices.IndexFunc(st.Members.Learners, abandoned); i >= 0 && g.Leader != s.Self {
 		return hindered(inspect.Blocks, "leader-awaits-lost", "group", g.Name, "node", g.Leader, "lost", st.Members.Learners[i])

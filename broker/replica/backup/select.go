@@ -146,7 +146,7 @@ func topologyAt(history []TopologyChange, to int64, cover *Manifest) (p topology
 			p = c.Topology
 		}
 	}
-	// A restore by release e2119eae forgot removals, so its log can hold one for a group that has been created again since.
+	// A restore by release 0.6.0 forgot removals, so its log can hold one for a group that has been created again since.
 	p.Retired = maps.Clone(p.Retired)
 	for _, g := range cover.Groups {
 		r := p.Retired[g.Name]

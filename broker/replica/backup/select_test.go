@@ -130,7 +130,7 @@ func TestSelect(t *testing.T) {
 	}
 }
 
-// After a restore by release e2119eae, a removed group ran again, and the log still has its removal.
+// After a restore by release 0.6.0, a removed group ran again, and the log still has its removal.
 func TestSelectKeepsGroupThatWasCreatedAgain(t *testing.T) {
 	history := []TopologyChange{{5 * second, topology.Topology{Retired: map[string]topology.Retirement{"b": {Since: 4000, Removed: true}}}}}
 	for born, want := range map[int64]int{2 * second: 1, 8 * second: 2} {
@@ -155,7 +155,7 @@ func (c *cluster) setTopology(p topology.Topology) {
 	}
 }
 
-// removal is a store with a backup from before and one from after the removal of broker-b, as release e2119eae recorded it.
+// removal is a store with a backup from before and one from after the removal of broker-b, as release 0.6.0 recorded it.
 type removal struct {
 	disk          *vfs.Mem
 	store         objects.Store

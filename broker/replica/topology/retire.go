@@ -13,7 +13,7 @@ import (
 type Retirement struct {
 	Since   int64 `json:"since"`
 	Removed bool  `json:"removed,omitempty"`
-	// RemovedAt is the time of the removal, in Unix milliseconds. Release e2119eae records neither it nor Forced, so Forced
+	// RemovedAt is the time of the removal, in Unix milliseconds. Release 0.6.0 records neither it nor Forced, so Forced
 	// means nothing if RemovedAt is 0.
 	RemovedAt int64 `json:"removedAt,omitempty"`
 	Forced    bool  `json:"forced,omitempty"`   // whether the removal was allowed to discard messages

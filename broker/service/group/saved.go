@@ -18,7 +18,7 @@ import (
 // the file's modification time is renewed.
 const (
 	savedFile     = "clients.json.gz"
-	plainFile     = "clients.json" // as releases up to e2119eae saved it
+	plainFile     = "clients.json" // as releases up to 0.6.0 saved it
 	maxSavedBytes = 256 << 20      // before compression; enough for a few million consumers
 )
 

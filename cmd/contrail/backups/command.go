@@ -14,6 +14,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/storage/objects"
@@ -107,7 +108,7 @@ func (p *storeFlags) backup(cmd *cobra.Command, a *admin.Client, location, keep 
 	if err != nil {
 		return err
 	}
-	o := backup.Options{Store: store, Program: cli.Version + " " + cli.Revision, Logf: linePrinter(out)}
+	o := backup.Options{Store: store, Program: release.Version + " " + release.Revision(), Logf: linePrinter(out)}
 	o.Rate, err = p.rateLimit()
 	if err != nil {
 		return err

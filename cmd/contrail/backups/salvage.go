@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/format"
+	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/storage/objects"
@@ -44,7 +45,7 @@ func salvageCommand(load func() (config.Config, error)) *cobra.Command {
 			}
 			s := salvage{conf: conf, out: cmd.OutOrStdout()}
 			defer s.close()
-			return s.run(cmd, backup.Options{Store: store, Program: cli.Version + " " + cli.Revision, Logf: linePrinter(s.out)})
+			return s.run(cmd, backup.Options{Store: store, Program: release.Version + " " + release.Revision(), Logf: linePrinter(s.out)})
 		},
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
@@ -32,7 +33,7 @@ func MCPCommand() *cobra.Command {
 			if terminal.Is(os.Stdin) {
 				cmd.PrintErrln("waiting for an MCP client on standard input; add this command to your assistant's configuration")
 			}
-			err := mcpserver.New(console, cli.Version).Run(cmd.Context(), &mcp.StdioTransport{})
+			err := mcpserver.New(console, release.Version).Run(cmd.Context(), &mcp.StdioTransport{})
 			if errors.Is(err, context.Canceled) {
 				return nil
 			}

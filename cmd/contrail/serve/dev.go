@@ -8,10 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/dev"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/node"
 	"github.com/contrailmq/contrail/cmd/contrail/manifests"
 )
 
@@ -40,7 +38,6 @@ func DevCommand() *cobra.Command {
 				o.Settings = append(o.Settings, override)
 			}
 			redirectLibraryLogs(config.Logging{Level: "error", Format: "text"})
-			node.Version, node.Revision = cli.Version, cli.Revision
 			o.Command, o.Out, o.Notes = args, cmd.OutOrStdout(), cmd.ErrOrStderr()
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGHUP) // the terminal has closed
 			defer stop()

@@ -28,7 +28,6 @@ func Command() *cobra.Command {
 			if err := manifests.LoadDefinitions(&c); err != nil {
 				return exitIfJSON(c.Logging, err)
 			}
-			node.Version, node.Revision = cli.Version, cli.Revision
 			c.ApplyNodeEntry()
 			redirectLibraryLogs(c.Logging)
 			if runtime.GOOS == "windows" {

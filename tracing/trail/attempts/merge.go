@@ -123,7 +123,7 @@ func Rank(errs []trail.HandlerError) []trail.HandlerError {
 // weight rates how well an error explains a failure.
 func weight(e *trail.HandlerError) int {
 	switch {
-	case e.Source == trail.ErrorThrown && e.Place == "" && trail.IsConsumeResult(e.Type): // a bare status, as c14d14d6 stored it
+	case e.Source == trail.ErrorThrown && e.Place == "" && trail.IsConsumeResult(e.Type): // a bare status, as 0.5.0 stored it
 		return 0
 	case e.Source == trail.ErrorInText:
 		return 1

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/cluster/member"
 	"github.com/contrailmq/contrail/broker/operations/admin"
@@ -140,7 +141,7 @@ func (n *node) serviceOptions(b *groups.Replica) service.Options {
 	return service.Options{
 		DelayLevels: levels, MaxDelay: time.Duration(c.Timers.MaxDelay), Aliases: c.Timers.Aliases,
 		Transactions: c.Transactions.Settings(c.Log.KeepFor), Priorities: c.Priorities.Settings(),
-		Cluster: c.Cluster, Broker: b.Name, NodeID: c.Node, Version: Version, Roles: c.Roles,
+		Cluster: c.Cluster, Broker: b.Name, NodeID: c.Node, Version: release.Version, Roles: c.Roles,
 		NameServer: c.ClientNameServers(b.Store),
 		StoreHost:  b.Store, FS: vfs.OS{}, Dir: b.LogDir(), SegmentBytes: int64(c.Log.SegmentBytes),
 		Durable:         c.Log.Ack == "fdatasync",
@@ -222,7 +223,7 @@ func (n *node) startRemoting(b *groups.Replica) error {
 	reg.Refresh()                 // a new leader may have created the system topics since the first registration
 	first := b == n.groups.Meta() // record start and stop once per node, not once per broker group
 	if first {
-		b.Record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version, trail.DetailJournal,
+		b.Record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", release.Version, trail.DetailJournal,
 			starts.JournalState(&n.groups, n.hadLog)))
 	}
 	b.Stops.Add(func(context.Context) error {

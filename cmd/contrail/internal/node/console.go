@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/broker/cluster/view"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/observe/metrics"
@@ -51,7 +52,7 @@ func (n *node) startConsole() error {
 		Ranges:  b.OpenRanges,
 		Reports: &backend.Reports{FS: vfs.OS{}, Dir: filepath.Join(n.conf.Dir, "checks"), Log: n.log},
 		People:  n.consoleAuthenticator(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
-		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
+		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: release.Version,
 		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.groups.Omitted,
 		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing, Provider: sso.New(&n.conf.Console.OIDC),
 		Mapping:  n.conf.Console.OIDC.Mapping(),
@@ -132,10 +133,10 @@ func (n *node) readOnlyReason(addr net.Addr) string {
 
 // metrics creates the metrics that the console serves at /metrics.
 func (n *node) metrics(b *view.Broker) (*metrics.Metrics, error) {
-	o := metrics.Options{Source: b, Front: n.portTotals, Latency: &n.latency, Waiting: b.Waiting, Version: Version,
+	o := metrics.Options{Source: b, Front: n.portTotals, Latency: &n.latency, Waiting: b.Waiting, Version: release.Version,
 		Backups: n.backups.Last, Audit: n.audit.Stats, Certificates: n.certs.Status, Omitted: n.groups.Omitted,
 		Quotas: func() []inspect.QuotaState { return n.controls.Rules.Quotas().States(true) },
-		Proxy:  n.conf.GRPC.Listen != "", Revision: Revision,
+		Proxy:  n.conf.GRPC.Listen != "", Revision: release.Revision(),
 		Topics: n.conf.Console.MetricsTopics, Groups: n.conf.Console.MetricsGroups}
 	if n.groups.Net != nil {
 		o.PlaintextPeers = n.groups.Net.PlaintextPeers

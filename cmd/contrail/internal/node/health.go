@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/health"
@@ -94,10 +93,6 @@ func (n *node) externalFull() bool {
 	stats := n.externalStats()
 	return stats != nil && (stats.Full() || n.memory.RejectsExternal())
 }
-
-// fullVersion returns the version as "contrail --version" prints it. It includes the revision, because
-// nodes may run different builds of one version.
-func fullVersion() string { return strings.TrimSuffix(Version+" "+Revision, " unknown") }
 
 // Flow implements remoting.Cluster.
 func (n *node) Flow() inspect.NodeFlow { return n.reports.Own() }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/source"
 	"github.com/contrailmq/contrail/broker/base/memory"
+	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/broker/base/stops"
 	"github.com/contrailmq/contrail/broker/cluster/controls"
 	"github.com/contrailmq/contrail/broker/cluster/groups"
@@ -130,7 +131,7 @@ func newNode(c config.Config, log *slog.Logger) *node {
 		HasStandby: c.Site.Name != "", Log: log}
 	n.view = &view.Broker{Groups: set, GRPC: c.ClientGRPC(), External: n.externalStats}
 	n.hosts = groups.NewHosts(set.Nodes)
-	n.reports = reports.Exchange{Groups: set, Version: fullVersion(), Format: min(shard.Format, cmp.Or(c.Log.MaxFormat, shard.Format)),
+	n.reports = reports.Exchange{Groups: set, Version: release.Full(), Format: min(shard.Format, cmp.Or(c.Log.MaxFormat, shard.Format)),
 		Status: n.ownStatus, Trail: &n.wiring.Reports}
 	n.layouts = bodies.NewLayouts(objects.Current)
 	n.member = n.newClusterMember()
@@ -208,7 +209,7 @@ func (n *node) startServing(ctx context.Context) error {
 	if err := n.startTrail(ctx); err != nil {
 		return err
 	}
-	starts.Record(&n.groups, n.conf, Version)
+	starts.Record(&n.groups, n.conf, release.Version)
 	n.stops.AddFunc(n.member.Follow(ctx))
 	n.stops.AddFunc(n.users.Follow(ctx))
 	n.stops.AddFunc(n.wiring.FollowSharing())

@@ -16,9 +16,6 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// Version and Revision identify the build. Set them before calling Serve.
-var Version, Revision = "dev", "unknown"
-
 // shutdownTimeout is how long shutdown waits for requests in flight.
 const shutdownTimeout = 10 * time.Second
 

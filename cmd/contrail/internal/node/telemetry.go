@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/attribute"
 
+	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/tracing/telemetry"
 )
 
@@ -28,7 +29,7 @@ func (n *node) startTelemetry(ctx context.Context) error {
 	stop, err := telemetry.Setup(ctx, telemetry.Options{
 		Endpoint: t.Endpoint, Protocol: t.Protocol, Headers: t.Headers, Logger: n.log,
 		Service: []attribute.KeyValue{
-			attribute.String("service.name", "contrail"), attribute.String("service.version", Version),
+			attribute.String("service.name", "contrail"), attribute.String("service.version", release.Version),
 			attribute.String("service.instance.id", n.conf.Node),
 			attribute.String("rocketmq.cluster", n.conf.Cluster), attribute.String("rocketmq.broker", n.conf.Broker),
 		},

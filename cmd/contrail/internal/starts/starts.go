@@ -30,7 +30,7 @@ type lastStart struct {
 	Version  string            `json:"version"`
 	Settings map[string]string `json:"settings"`       // non-default settings, without secrets
 	Boot     string            `json:"boot,omitempty"` // the kernel's boot ID
-	// MetaGroup is the broker group that sorted first. Releases up to e2119eae do not record it.
+	// MetaGroup is the broker group that sorted first. Releases up to 0.6.0 do not record it.
 	MetaGroup string `json:"metaGroup,omitempty"`
 }
 

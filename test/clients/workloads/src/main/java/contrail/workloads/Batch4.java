@@ -4,7 +4,7 @@ import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.common.constant.PermName;
 
-/** Outages that release 26bd5861 described wrongly or did not notify of. Unlike the other batches, it was not written blind. */
+/** Outages that release 0.4.0 described wrongly or did not notify of. Unlike the other batches, it was not written blind. */
 final class Batch4 extends Batch {
     @Override
     void define() {

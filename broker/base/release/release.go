@@ -1,0 +1,45 @@
+// Package release identifies this build of Contrail.
+package release
+
+import (
+	"regexp"
+	"runtime/debug"
+	"strings"
+	"sync"
+)
+
+// Version is the number of the release that this source is, or will become. It is in the source because a clone may
+// lack the tags, and `go install` sets no linker flags. deploy/version.sh reads this line.
+const Version = "0.7.0"
+
+// UnknownRevision is the revision of a program that was built from an archive or a tagged module.
+const UnknownRevision = "unknown"
+
+// Revision returns the start of the hash of the commit from which the program was built.
+func Revision() string { return revision() }
+
+var revision = sync.OnceValue(func() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return UnknownRevision
+	}
+	return revisionOf(info)
+})
+
+var pseudoVersion = regexp.MustCompile(`\d{14}-([0-9a-f]{12})$`)
+
+func revisionOf(info *debug.BuildInfo) string {
+	for _, s := range info.Settings {
+		if s.Key == "vcs.revision" {
+			return s.Value[:min(12, len(s.Value))]
+		}
+	}
+	// `go install` of a branch or a commit records the hash only in the module's version.
+	if match := pseudoVersion.FindStringSubmatch(info.Main.Version); match != nil {
+		return match[1]
+	}
+	return UnknownRevision
+}
+
+// Full returns the version with the revision, if that is known, because nodes may run different builds of one version.
+func Full() string { return strings.TrimSuffix(Version+" "+Revision(), " "+UnknownRevision) }

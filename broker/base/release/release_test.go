@@ -1,0 +1,40 @@
+package release
+
+import (
+	"os"
+	"runtime/debug"
+	"strings"
+	"testing"
+)
+
+// The module versions are examples from https://go.dev/ref/mod#pseudo-versions.
+func TestRevision(t *testing.T) {
+	for want, info := range map[string]debug.BuildInfo{
+		"0123456789ab": {Settings: []debug.BuildSetting{{Key: "vcs.revision", Value: "0123456789abcdef"}}},
+		"daa7c04131f5": {Main: debug.Module{Version: "v0.0.0-20191109021931-daa7c04131f5"}},
+		"unknown":      {Main: debug.Module{Version: "v0.7.0"}},
+	} {
+		if got := revisionOf(&info); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+// These files cannot import the constant.
+func TestVersionsAgree(t *testing.T) {
+	for file, lines := range map[string][]string{
+		"deploy/helm/contrail/Chart.yaml": {"\nversion: %s\n", "\nappVersion: \"%s\"\n"},
+		"CHANGELOG.md":                    {"\n## %s"},
+		"docs/formats.md":                 {"\n| %s | "},
+	} {
+		text, err := os.ReadFile("../../../" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, line := range lines {
+			if want := strings.Replace(line, "%s", Version, 1); !strings.Contains(string(text), want) {
+				t.Errorf("%s lacks %q", file, want)
+			}
+		}
+	}
+}
