@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help stages build console dist release run cluster cluster-stop bench compare clean
+.PHONY: help stages build console dist release run cluster cluster-stop bench performance compare clean
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint platforms lint-go lint-web lint-extra unit unit-go unit-web smoke demo
 .PHONY: tools race no-race integration incidents migrate-short browser states e2e secured recordings
@@ -66,6 +66,9 @@ cluster-stop: ## stop those nodes; their data stays in run/cluster
 
 bench: bin/contrail bin/contrail-bench ## run one node for an hour at 25,000 messages a second; STEADY holds more flags
 	@bin/contrail-bench steady $(STEADY)
+
+performance: bin/contrail bin/contrail-bench ## measure the figures of docs/performance.md; needs Java and Maven; PARTS selects
+	@cmd/contrail-bench/peers/performance.sh
 
 compare: bin/contrail bin/contrail-bench ## compare with Apache RocketMQ, NATS and Kafka; needs Java and Maven; TABLE holds more flags
 	@cmd/contrail-bench/peers/compare.sh 1 fdatasync $(TABLE)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -15,10 +14,11 @@ import (
 
 // companyRun holds the flags of the company command.
 type companyRun struct {
-	contrail, before, demo string
-	size, rate             float64
-	warm, duration         time.Duration
-	tries                  int
+	contrail, before, demo, rocketmq string
+	size, rate                       float64
+	warm, duration                   time.Duration
+	runs, tries                      int
+	narrow                           bool
 }
 
 // narrowShare is the size of the company that shows what idle topics and groups cost, relative to the measured one.
@@ -38,14 +38,31 @@ func companyCommand() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&s.contrail, "contrail", "bin/contrail", "path of the contrail program")
 	f.StringVar(&s.before, "before", "", "path of another build of contrail, to compare with")
-	f.StringVar(&s.demo, "demo", "bin/contrail-demo", "path of the demo program, whose applications use the official Go clients")
+	f.StringVar(&s.rocketmq, "rocketmq", "", "directory with the JAR files of Apache RocketMQ, to compare with; no system then gets the demo")
+	f.StringVar(&s.demo, "demo", "bin/contrail-demo", "path of the demo program, whose applications use the official Go clients; empty for none")
 	f.Float64Var(&s.size, "size", 1, "1 is 60 applications, 400 topics and 690 groups")
 	f.Float64Var(&s.rate, "rate", 300, "messages a second, whatever the size")
-	f.DurationVar(&s.warm, "warm", time.Minute, "how long the company runs before it is measured")
-	f.DurationVar(&s.duration, "duration", 3*time.Minute, "how long its steady cost is measured")
-	f.IntVar(&s.tries, "tries", 3, "repetitions of each question")
+	f.DurationVar(&s.warm, "warm", time.Minute, "how long the company runs before it is measured; a JVM repeats this until its CPU time stops falling")
+	f.DurationVar(&s.duration, "duration", 3*time.Minute, "how long its steady cost is measured in each run")
+	f.IntVar(&s.runs, "runs", 1, "how many such periods to measure in a row; each figure is their median")
+	f.IntVar(&s.tries, "tries", 3, "repetitions of each question; 0 asks none")
+	f.BoolVar(&s.narrow, "narrow", true, "also measure a tenth of the topics and groups with the same traffic")
 	return c
 }
+
+// A companySystem is a running cluster that has the company's topics and groups.
+type companySystem struct {
+	pids        []int // the CPU time of their children counts too
+	jvm         bool  // it becomes faster as its code is compiled
+	nameServers []string
+	brokers     [][]string // the addresses of each broker group's replicas, the leader first
+	// ask returns the figures that only this kind of system has. It may be nil.
+	ask  func(ctx context.Context, steadyCores float64) ([]figure, error)
+	stop func()
+}
+
+// A companyStart starts a system for a plan, with its data in dir.
+type companyStart func(ctx context.Context, dir string, plan *companyPlan) (*companySystem, error)
 
 // A figure is one row of the result.
 type figure struct {
@@ -54,158 +71,152 @@ type figure struct {
 	digits int // after the decimal point
 }
 
+// A companyResult is one column of the result. Its first figure is the steady CPU use.
+type companyResult struct {
+	system  string
+	figures []figure
+	notes   []string
+}
+
 func (s *companyRun) run(ctx context.Context, out io.Writer) error {
-	if s.size <= 0 || s.rate <= 0 || s.tries < 1 || s.duration <= 0 {
-		return fmt.Errorf("--size %g, --rate %g, --tries %d and --duration %s must all be positive", s.size, s.rate, s.tries, s.duration)
+	if s.size <= 0 || s.rate <= 0 || s.runs < 1 || s.duration <= 0 || s.warm <= 0 || s.tries < 0 {
+		return fmt.Errorf("--size %g, --rate %g, --runs %d, --duration %s and --warm %s must be positive, and --tries %d must not be negative",
+			s.size, s.rate, s.runs, s.duration, s.warm, s.tries)
 	}
-	figures, err := s.measure(ctx, s.contrail, s.size, s.tries)
-	if err != nil {
-		return err
+	type contender struct {
+		name  string
+		start companyStart
 	}
-	var before []figure
+	demo := s.demo
+	if s.rocketmq != "" {
+		demo = "" // its gRPC clients would need RocketMQ's proxy
+	}
+	all := []contender{{contrailName, contrailCompany{s.contrail, demo, s.tries}.start}}
 	if s.before != "" {
-		if before, err = s.measure(ctx, s.before, s.size, s.tries); err != nil {
-			return err
-		}
+		all = append(all, contender{"Before", contrailCompany{s.before, demo, s.tries}.start})
 	}
-	printFigures(out, figures, before)
-	narrow, err := s.measure(ctx, s.contrail, s.size*narrowShare, 0)
+	if s.rocketmq != "" {
+		all = append(all, contender{"Apache RocketMQ", rocketmqCompany{jars: s.rocketmq}.start})
+	}
+	var results []companyResult
+	for _, c := range all {
+		result, err := s.measure(ctx, c.start, s.size)
+		if err != nil {
+			printCompanies(out, results)
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+		result.system = c.name
+		results = append(results, result)
+	}
+	printCompanies(out, results)
+	if !s.narrow {
+		return nil
+	}
+	narrow, err := s.measure(ctx, contrailCompany{s.contrail, demo, 0}.start, s.size*narrowShare)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "\nA tenth of the company with the same traffic needs %.2f cores, so ten times the topics and groups cost %.2f times as much.\n",
-		narrow[0].value, figures[0].value/narrow[0].value)
+		narrow.figures[0].value, results[0].figures[0].value/narrow.figures[0].value)
 	return nil
 }
 
-func printFigures(out io.Writer, figures, before []figure) {
-	fmt.Fprint(out, "| All nodes and engines | This build | Before | Ratio |\n|---|--:|--:|--:|\n")
-	for i, f := range figures {
-		other, ratio := "", ""
-		if before != nil {
-			other = fmt.Sprintf("%.*f", f.digits, before[i].value)
+// printCompanies writes the results as Markdown. Each ratio divides the first system's figure by the one before it.
+func printCompanies(out io.Writer, results []companyResult) {
+	if len(results) == 0 {
+		return
+	}
+	own, others := results[0], results[1:]
+	header, line := "| All processes | "+own.system+" |", "|---|--:|"
+	for _, other := range others {
+		header, line = header+" "+other.system+" | Ratio |", line+"--:|--:|"
+	}
+	fmt.Fprintf(out, "%s\n%s\n", header, line)
+	for _, f := range own.figures {
+		fmt.Fprintf(out, "| %s | %.*f |", f.name, f.digits, f.value)
+		for _, other := range others {
+			switch i := slices.IndexFunc(other.figures, func(g figure) bool { return g.name == f.name }); {
+			case i < 0:
+				fmt.Fprint(out, " | |")
+			case other.figures[i].value == 0:
+				fmt.Fprint(out, " 0 | |")
+			default:
+				fmt.Fprintf(out, " %.*f | %.2f |", f.digits, other.figures[i].value, f.value/other.figures[i].value)
+			}
 		}
-		if before != nil && before[i].value > 0 {
-			ratio = fmt.Sprintf("%.2f", f.value/before[i].value)
+		fmt.Fprintln(out)
+	}
+	for _, r := range results {
+		for _, note := range r.notes {
+			fmt.Fprintf(out, "\n%s: %s\n", r.system, note)
 		}
-		fmt.Fprintf(out, "| %s | %.*f | %s | %s |\n", f.name, f.digits, f.value, other, ratio)
 	}
 }
 
-// measure runs a company on one build. The first figure is the steady CPU use. With 0 tries it asks no questions.
-func (s *companyRun) measure(ctx context.Context, program string, size float64, tries int) ([]figure, error) {
+// measure runs a company of a size on one system.
+func (s *companyRun) measure(ctx context.Context, start companyStart, size float64) (companyResult, error) {
 	dir, err := os.MkdirTemp(".", "bench-")
 	if err != nil {
-		return nil, err
+		return companyResult{}, err
 	}
 	defer os.RemoveAll(dir)
-	c := &cluster{binary: program, dir: dir, moreGroups: companyBrokers[1:]}
-	all, err := c.startAll()
+	plan := newCompanyPlan(size, s.rate)
+	system, err := start(ctx, dir, plan)
 	if err != nil {
-		return nil, err
+		return companyResult{}, err
 	}
-	defer all.stop()
-	all.nameServer, all.console = c.nodes[0].nameServer, c.nodes[initialNodes-1].console // that node has no engine
-	system := &demoSystem{target: all, program: program}
-
+	defer system.stop()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	load := &companyLoad{plan: newCompanyPlan(size, s.rate), fail: cancel}
-	if err := prepareCompany(ctx, system, c, load); err != nil {
-		return nil, err
-	}
-	demo, err := spawn("demo", dir, system.addr, s.demo, "-name-server", system.nameServer, "-grpc", system.grpc)
-	if err != nil {
-		return nil, err
-	}
-	defer demo.stop()
-	figures, err := s.measureLoad(ctx, system, load, tries)
-	return figures, cmp.Or(context.Cause(ctx), err)
+	load := &companyLoad{plan: plan, nameServers: system.nameServers, brokers: system.brokers, fail: cancel}
+	result, err := s.measureLoad(ctx, system, load)
+	return result, cmp.Or(context.Cause(ctx), err)
 }
 
-// prepareCompany creates the topics and groups, and tells the load where the brokers are.
-func prepareCompany(ctx context.Context, system *demoSystem, c *cluster, load *companyLoad) error {
-	// Node N is the preferred leader of the Nth broker group.
-	for i, name := range companyBrokers {
-		if err := c.settledOn(name, i); err != nil {
-			return err
-		}
-		var addrs []string
-		for k := range c.nodes {
-			addrs = append(addrs, c.nodes[(i+k)%len(c.nodes)].brokers[name])
-		}
-		load.brokers = append(load.brokers, addrs)
-		load.nameServers = append(load.nameServers, c.nodes[i].nameServer)
-	}
-	if err := system.prepare(ctx); err != nil {
-		return err
-	}
-	file := filepath.Join(c.dir, "company.yaml")
-	if err := os.WriteFile(file, load.plan.definitions(), 0o644); err != nil {
-		return err
-	}
-	_, err := system.command(ctx, "apply -f "+file)
-	return err
-}
-
-func (s *companyRun) measureLoad(ctx context.Context, system *demoSystem, load *companyLoad, tries int) ([]figure, error) {
+func (s *companyRun) measureLoad(ctx context.Context, system *companySystem, load *companyLoad) (r companyResult, err error) {
 	if err := load.start(ctx); err != nil {
-		return nil, err
+		return r, err
 	}
-	if err := sleep(ctx, s.warm); err != nil {
-		return nil, err
-	}
-	sent, delivered, written := load.sent.Load(), load.delivered.Load(), system.written()
-	cpu, period, err := system.cpuDuring(func() error { return sleep(ctx, s.duration) })
-	if err != nil {
-		return nil, err
-	}
-	cores := cpu.Seconds() / period.Seconds()
-	figures := []figure{
-		{"Steady CPU (cores)", cores, 2},
-		{"Written (GB an hour)", float64(system.written()-written) / 1e9 / period.Hours(), 1},
-		{"Sends a second", float64(load.sent.Load()-sent) / period.Seconds(), 0},
-		{"Deliveries a second", float64(load.delivered.Load()-delivered) / period.Seconds(), 0},
-	}
-	if tries == 0 {
-		return figures, nil
-	}
-	for _, q := range companyQuestions(load.plan) {
-		cost, err := system.medianCost(ctx, tries, cores, q.line)
+	var warmUp []float64
+	for len(warmUp) == 0 || system.jvm && !stoppedFalling(warmUp) && len(warmUp) < maxWarmUpPeriods {
+		figures, err := system.during(ctx, load, s.warm)
 		if err != nil {
-			return nil, err
+			return r, err
 		}
-		figures = append(figures, figure{"CPU of `" + q.name + "` (ms)", float64(cost.Milliseconds()), 0})
+		warmUp = append(warmUp, figures[0].value)
 	}
-	return append(figures, figure{"Failed sends", float64(load.failed.Load()), 0}), nil
-}
-
-// A companyQuestion is a command. line returns it for the given try.
-type companyQuestion struct {
-	name string
-	line func(try int) string
-}
-
-func companyQuestions(p *companyPlan) []companyQuestion {
-	busiest := p.topics[0]
-	i := slices.IndexFunc(p.groups, func(g companyGroup) bool { return g.topic == p.topics[len(p.topics)/40].name })
-	g := p.groups[i]
-	always := func(line string) func(int) string { return func(int) string { return line } }
-	return []companyQuestion{
-		{"explain KEY", func(try int) string { return "explain " + busiest.key(10+try) }},
-		{"explain GROUP", always("explain " + g.name)},
-		{"reconcile", always("reconcile --topic " + g.topic + " --group " + g.name)},
-		{"map", always("map")},
-		{"review", always("review")},
-	}
-}
-
-// written returns the bytes that the nodes and their engines have written to their disks.
-func (d *demoSystem) written() (sum int64) {
-	for _, pid := range append([]int{d.pid}, d.others...) {
-		for _, process := range append(childrenOf(pid), pid) {
-			sum += writtenBy(process)
+	var runs [][]figure
+	var cores []float64
+	for range s.runs {
+		figures, err := system.during(ctx, load, s.duration)
+		if err != nil {
+			return r, err
 		}
+		runs, cores = append(runs, figures), append(cores, figures[0].value)
 	}
-	return sum
+	r.figures = medianFigures(runs)
+	r.notes = []string{fmt.Sprintf("the warm-up took %.2f cores, and the runs took %.2f.", warmUp, cores)}
+	if system.ask != nil {
+		answers, err := system.ask(ctx, r.figures[0].value)
+		if err != nil {
+			return r, err
+		}
+		r.figures = append(r.figures, answers...)
+	}
+	r.figures = append(r.figures, figure{"Failed sends, with the warm-up", float64(load.failed.Load()), 0})
+	return r, nil
+}
+
+// medianFigures returns the median of each figure. All runs have the same figures in the same order.
+func medianFigures(runs [][]figure) []figure {
+	medians := slices.Clone(runs[0])
+	for i := range medians {
+		var values []float64
+		for _, run := range runs {
+			values = append(values, run[i].value)
+		}
+		slices.Sort(values)
+		medians[i].value = values[len(values)/2]
+	}
+	return medians
 }

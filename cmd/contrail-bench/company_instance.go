@@ -193,12 +193,13 @@ func (in *instance) send(t *companyTopic, n int) {
 		in.app.name, t.name, rand.IntN(companyQueues), time.Now().UnixMilli(), properties)
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
+	began := time.Now()
 	code, err := in.anyLeader().call(ctx, wire.SendMessageV2, fields, bodyOf(300+rand.IntN(400)))
 	if err != nil || code != 0 {
 		in.failed.Add(1)
 		return
 	}
-	in.sent.Add(1)
+	in.countSend(time.Since(began))
 }
 
 // stop commits the offsets, leaves the groups and disconnects.

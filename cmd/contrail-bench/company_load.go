@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +29,25 @@ type companyLoad struct {
 
 	running                        map[*application][]atomic.Pointer[instance]
 	hosts, sent, failed, delivered atomic.Uint64
+
+	mu        sync.Mutex
+	latencies hist // of the successful sends
+}
+
+func (c *companyLoad) countSend(took time.Duration) {
+	c.sent.Add(1)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.latencies.add(took)
+}
+
+// takeLatencies returns the latencies since the last call.
+func (c *companyLoad) takeLatencies() hist {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	taken := c.latencies
+	c.latencies = hist{}
+	return taken
 }
 
 // start starts all instances, which run until ctx ends.

@@ -229,7 +229,7 @@ func (d *demoSystem) askAll(ctx context.Context, tries int) (medians []time.Dura
 		return nil, errors.New("the demo has no dead letter yet; raise --warm")
 	}
 	for _, question := range everydayQuestions {
-		cost, err := d.medianCost(ctx, tries, background.Seconds()/period.Seconds(), func(try int) string {
+		cost, _, err := d.medianCost(ctx, tries, background.Seconds()/period.Seconds(), func(try int) string {
 			letter := letters[try%len(letters)]
 			return strings.NewReplacer("MESSAGE", letter[1], "KEY", letter[2]).Replace(question)
 		})
@@ -241,21 +241,23 @@ func (d *demoSystem) askAll(ctx context.Context, tries int) (medians []time.Dura
 	return medians, nil
 }
 
-// medianCost runs a command several times, and returns its median CPU time above a background use of that many cores.
-func (d *demoSystem) medianCost(ctx context.Context, tries int, backgroundCores float64, line func(try int) string) (time.Duration, error) {
-	costs := make([]time.Duration, tries)
-	for try := range costs {
+// medianCost runs a command several times. It returns the median of its CPU time above a background use of that many
+// cores, and the median of its duration.
+func (d *demoSystem) medianCost(ctx context.Context, tries int, backgroundCores float64, line func(try int) string) (
+	cpu, took time.Duration, err error) {
+	var costs, durations []time.Duration
+	for try := range tries {
 		if err := sleep(ctx, time.Second); err != nil { // so that there are new rows
-			return 0, err
+			return 0, 0, err
 		}
 		cpu, took, err := d.cpuDuring(func() error {
 			_, err := d.command(ctx, line(try))
 			return err
 		})
 		if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
-		costs[try] = cpu - time.Duration(backgroundCores*float64(took))
+		costs, durations = append(costs, cpu-time.Duration(backgroundCores*float64(took))), append(durations, took)
 	}
-	return median(costs), nil
+	return median(costs), median(durations), nil
 }

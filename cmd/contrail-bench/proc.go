@@ -135,3 +135,15 @@ func writtenBy(pid int) (bytes int64) {
 	}
 	return bytes
 }
+
+// anonymousMemory returns a process's resident bytes without the pages of files, which the kernel can take back.
+func anonymousMemory(pid int) int64 {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	for line := range strings.Lines(string(text)) {
+		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == "RssAnon:" {
+			kib, _ := strconv.ParseInt(fields[1], 10, 64)
+			return kib << 10
+		}
+	}
+	return 0
+}

@@ -6,30 +6,19 @@
 # PEERS="nats kafka". The first run downloads them into the cache directory. It needs Java 17, Maven and Linux.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
-rocketmq_version=5.5.0 nats_version=2.15.3 kafka_version=4.4.0
 case "${1:-} ${2:-}" in
   [13]' fdatasync' | [13]' page-cache') ;;
   *) sed -n '2,6s/^# \?//p' "$0" >&2; exit 2 ;;
 esac
 read -ra peers <<< "${PEERS:-rocketmq nats kafka}"
-cache=${CONTRAIL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/contrail}/peers
-declare -A home=([rocketmq]=$cache/rocketmq-$rocketmq_version [nats]=$cache/nats-$nats_version [kafka]=$cache/kafka-$kafka_version)
+declare -A home
+for peer in "${peers[@]}"; do
+  home[$peer]=$(cmd/contrail-bench/peers/fetch.sh "$peer")
+done
 
 # Download first, and then continue in a network namespace, because the servers listen on fixed ports.
 if [ -z "${COMPARE_FETCHED:-}" ]; then
-  for peer in "${peers[@]}"; do
-    to=${home[$peer]:-}
-    [ -n "$to" ] || { echo "unknown peer $peer: must be rocketmq, nats or kafka" >&2; exit 2; }
-    [ ! -e "$to/complete" ] || continue
-    if [ "$peer" = nats ]; then
-      GOBIN=$to go install "github.com/nats-io/nats-server/v2@v$nats_version"
-    else
-      mvn -q -B -f cmd/contrail-bench/peers/pom.xml -P "$peer" -Dserver.version="${to##*-}" dependency:copy-dependencies \
-        -DincludeScope=runtime -DoutputDirectory="$to"
-    fi
-    touch "$to/complete"
-  done
-  bin/contrail engine fetch
+  bin/contrail engine fetch >&2
   COMPARE_FETCHED=1 exec test/scripts/ownnet.sh cmd/contrail-bench/peers/compare.sh "$@"
 fi
 
