@@ -51,6 +51,8 @@ source_profile = static
 [profile hosted]
 role_arn = role
 credential_source = Ec2InstanceMetadata
+[profile bare]
+role_arn = outer
 [profile web]
 role_arn = other
 web_identity_token_file = token
@@ -180,6 +182,8 @@ func TestCredentialSources(t *testing.T) {
 		{"web identity", webIdentity + container, "role-first"},
 		{"web identity without a role", "WEB_IDENTITY_TOKEN_FILE=token", "-first"},
 		{"token service of its own", "ENDPOINT_URL_STS=@/other" + webIdentity, "role-first-other"},
+		{"role from the pod", "PROFILE=bare" + webIdentity, "outer-role-first"},
+		{"role from the container", "PROFILE=bare" + container, "outer-container-first"},
 		{"container", container, "container-first"},
 		{"instance", "", "instance-v2"},
 		{"disabled", "EC2_METADATA_DISABLED=True", ""},

@@ -25,7 +25,10 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-const webIdentityVariable = "AWS_WEB_IDENTITY_TOKEN_FILE"
+const (
+	webIdentityVariable = "AWS_WEB_IDENTITY_TOKEN_FILE"
+	sessionName         = "contrail" // a role's trust policy may require it
+)
 
 var amazonHost = regexp.MustCompile(`(?i)\.(amazonaws\.(com|com\.cn|eu)|api\.aws)\.?$`)
 
@@ -65,6 +68,9 @@ func (a *awsIdentity) retrieve(ctx context.Context, profile awsProfile) (aws.Cre
 	if !profile.hasIdentity() && os.Getenv(webIdentityVariable) != "" && os.Getenv("AWS_ROLE_ARN") == "" && tokenEndpoint() != "" {
 		return webIdentityWithoutRole(ctx)
 	}
+	if profile.hasRoleWithoutSource() && os.Getenv(webIdentityVariable) != "" {
+		return a.roleFromWebIdentity(ctx, profile)
+	}
 	loaded, err := config.LoadDefaultConfig(ctx, append(a.serviceOptions(profile), a.profileOptions(profile)...)...)
 	if err != nil {
 		return aws.Credentials{}, err
@@ -96,6 +102,22 @@ func webIdentityWithoutRole(ctx context.Context) (aws.Credentials, error) {
 		return &credentials.WebIdentityToken{Token: string(token)}, err
 	}
 	return retrieveFrom(ctx, &credentials.STSWebIdentity{STSEndpoint: tokenEndpoint(), GetWebIDTokenExpiry: readToken})
+}
+
+// roleFromWebIdentity assumes a profile's role with the web identity in the environment. The SDK would use the instance's
+// role for that, which in Kubernetes is the node's instead of the pod's.
+func (a *awsIdentity) roleFromWebIdentity(ctx context.Context, profile awsProfile) (aws.Credentials, error) {
+	pod, err := config.LoadDefaultConfig(ctx, append(a.serviceOptions(profile), a.profileOptions(awsProfile{name: profile.name})...)...)
+	if err != nil {
+		return aws.Credentials{}, err
+	}
+	tokens := atConfiguredEndpoint(sts.NewFromConfig(pod))
+	return stscreds.NewAssumeRoleProvider(tokens, profile.settings["role_arn"], func(o *stscreds.AssumeRoleOptions) {
+		o.RoleSessionName, o.Duration = cmp.Or(profile.settings["role_session_name"], sessionName), time.Hour
+		if id := profile.settings["external_id"]; id != "" {
+			o.ExternalID = &id
+		}
+	}).Retrieve(ctx)
 }
 
 // tokenEndpoint returns the URL of the token service, or "" if it is Amazon's.
@@ -143,7 +165,7 @@ func (a *awsIdentity) serviceOptions(profile awsProfile) []sdkOption {
 		config.WithRegion(cmp.Or(os.Getenv("AWS_REGION"), a.region, profile.settings["region"], "us-east-1")),
 		config.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { o.HTTPClient = client }),
 		config.WithAssumeRoleCredentialOptions(func(o *stscreds.AssumeRoleOptions) {
-			o.RoleSessionName = cmp.Or(o.RoleSessionName, "contrail") // a trust policy may require the name
+			o.RoleSessionName = cmp.Or(o.RoleSessionName, sessionName)
 			o.Duration = cmp.Or(o.Duration, time.Hour)
 			if tokens, ok := o.Client.(*sts.Client); ok {
 				o.Client = atConfiguredEndpoint(tokens)

@@ -31,6 +31,11 @@ func (p awsProfile) hasOwnCredentials() bool {
 
 func (p awsProfile) hasIdentity() bool { return p.hasOwnCredentials() || p.settings["role_arn"] != "" }
 
+// hasRoleWithoutSource reports whether the profile leaves it to the platform to supply the identity that assumes its role.
+func (p awsProfile) hasRoleWithoutSource() bool {
+	return p.settings["role_arn"] != "" && cmp.Or(p.settings["source_profile"], p.settings["web_identity_token_file"]) == ""
+}
+
 func awsConfigFile() string { return cmp.Or(os.Getenv("AWS_CONFIG_FILE"), inAWSDirectory("config")) }
 
 func awsCredentialsFile() string {
