@@ -30,7 +30,7 @@ const clientSecret = "0123456789abcdef0123456789abcdef"
 // snippet returns the configuration that the manual gives for a provider.
 func snippet(t *testing.T, provider string) *config.Config {
 	t.Helper()
-	manual, err := os.ReadFile("../../../../docs/sign-in.md")
+	manual, err := os.ReadFile("../../../../docs/access.md")
 	if err != nil {
 		t.Fatal(err)
 	}
