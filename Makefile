@@ -2,7 +2,7 @@
 .PHONY: help stages build console dist release run cluster cluster-stop bench performance compare clean
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint platforms lint-go lint-web lint-extra unit unit-go unit-web smoke demo
-.PHONY: tools race no-race integration incidents migrate-short browser states e2e secured recordings
+.PHONY: tools race no-race last-release integration incidents migrate-short browser states e2e secured recordings
 .PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers flows backup migrate import-acl containers installed arm wine
 MAKEFLAGS += --no-print-directory
 
@@ -166,8 +166,11 @@ race: library ## a sample of the broker's concurrent packages and the shipper, u
 no-race: library ## the tests beside the code that have the integration tag, including masking and team isolation
 	@$(GOTEST) -count=1 -short -tags integration -p 3 $(call packages,tagged)
 
-integration: library ## official clients, failover, crashes, race-built nodes, data of the releases
-	$(GOTEST) -timeout 90m -count=1 -tags integration -p 1 ./test/integration ./test/standby ./test/handlers ./test/dev
+last-release: ## build the program of the last release from the git history, for the upgrade in the next stage
+	@$(TOOLENV) GO=$(GO) test/scripts/released.sh last
+
+integration: library last-release ## official clients, failover, crashes, race-built nodes, an upgrade, data of the releases
+	$(GOTEST) -timeout 90m -count=1 -tags integration -p 1 ./test/integration ./test/standby ./test/upgrade ./test/handlers ./test/dev
 
 incidents: library ## incidents staged with official clients, and their diagnosis
 	$(GOTEST) -count=1 -tags integration ./test/incidents

@@ -122,6 +122,22 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
+// TestPowerFailure runs fixed seeds in which single replicas and whole groups lose power. A sample of TestSeeds may have few of those.
+func TestPowerFailure(t *testing.T) {
+	var covered Coverage
+	for seed := range uint64(5) {
+		c := Config{Seed: 1 + seed, Focus: FocusVotes}
+		r := Run(c)
+		if r.Violation != "" {
+			report(t, c, r)
+		}
+		covered.Add(r.Coverage)
+	}
+	if covered[PowerLosses] < 10 {
+		t.Errorf("the power failed only %d times", covered[PowerLosses])
+	}
+}
+
 // report writes a failing seed's history to a file, and fails the test with the last 40 lines.
 func report(t *testing.T, c Config, r Result) {
 	t.Helper()

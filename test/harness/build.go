@@ -45,6 +45,21 @@ func Binary(t testing.TB) string {
 	return buildOnce(t, "contrail", func() (string, error) { return goBuild("contrail", ".", "./cmd/contrail") })
 }
 
+// LastRelease returns the path of the program of the latest release, built from the git history.
+func LastRelease(t testing.TB) string {
+	t.Helper()
+	return buildOnce(t, "the last release", func() (string, error) {
+		var problem strings.Builder
+		cmd := exec.Command(filepath.Join(root(), "test/scripts/released.sh"), "last")
+		cmd.Stderr = &problem
+		path, err := cmd.Output()
+		if err != nil {
+			return "", fmt.Errorf("%w: %s", err, &problem)
+		}
+		return strings.TrimSpace(string(path)), nil
+	})
+}
+
 // RaceBinary returns the path of the contrail program built with the race detector.
 func RaceBinary(t testing.TB) string {
 	t.Helper()

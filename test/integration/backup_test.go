@@ -76,7 +76,6 @@ func TestBackupMetrics(t *testing.T) {
 // TestTheTrailIsRestored checks that a message's lifecycle, including its deliveries, is the same after a restore, and
 // that the trail continues without counting a message twice. A restore without the trail rebuilds it from the log.
 func TestTheTrailIsRestored(t *testing.T) {
-	testenv.InTurn(t, 1)
 	t.Parallel()
 	p, place := harness.Start(t, harness.Options{Trail: "embedded"}), filepath.Join(t.TempDir(), "backups")
 	contrail := func(args ...string) string { return harness.Contrail(t, args...) }

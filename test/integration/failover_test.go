@@ -18,7 +18,6 @@ import (
 //
 // It does not run in parallel, because its clients keep two cores busy.
 func TestFailover(t *testing.T) {
-	testenv.InTurn(t, 0)
 	golang, javaLite := harness.GoClient(t, "grpcclient"), harness.Java(t, "grpclite", "5.2.0")
 	harness.Java(t, "java", "5.5.0")
 	c := harness.StartCluster(t, harness.ClusterOptions{Extra: harness.FastTransactions})

@@ -2,10 +2,12 @@
 # Usage: released.sh VERSION
 #
 # Prints the path of the program of an earlier release, which it builds from the history unless the cache has it.
-# VERSION is a number from docs/formats.md, or any commit.
+# VERSION is a number from docs/formats.md, "last" for the latest release there, or any commit.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-commit=$(awk -F ' *[|] *' -v version="$1" '$2 == version { print $3; exit }' docs/formats.md)
+commit=$(awk -F ' *[|] *' -v version="$1" '
+  $2 ~ /^[0-9]+[.][0-9]+[.][0-9]+$/ && $3 ~ /^[0-9a-f]+$/ && ($2 == version || version == "last") { commit = $3 }
+  END { print commit }' docs/formats.md)
 commit=$(git rev-parse --quiet --verify "${commit:-$1}^{commit}") || {
   echo "this clone lacks the commit of $1; if it is shallow, run \`git fetch --unshallow\`" >&2
   exit 1

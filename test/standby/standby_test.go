@@ -5,13 +5,11 @@ package standby
 import (
 	"testing"
 
-	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
 func TestSwitchAndPromotion(t *testing.T) {
-	testenv.InTurn(t, 4)
 	s := harness.StartSites(t, harness.ClusterOptions{}, delay)
 	east, west := s.East.Nodes[0], s.West.Nodes[0]
 	east.Contrail("topic", "create", topic, "--queues", "1")

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/tracing/recent/recenttest"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -244,7 +243,6 @@ func allQuestions(ctx context.Context, s *Reader) map[string]func() (any, error)
 }
 
 func TestAStoreInMemoryGivesTheSameAnswers(t *testing.T) {
-	testenv.InTurn(t, 2)
 	server, inMemory := openPooled(t), openInMemory(t, 1<<30)
 	written := recenttest.New(server.WriterOf("broker-a"), 0, mixedEnd, mixedEnd)
 	mixedRows(0, written)

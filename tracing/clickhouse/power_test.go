@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/tracing/engine"
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -26,7 +25,6 @@ func engineOptions(e *engine.Engine) Options {
 // After a power failure, recently created files exist but are empty. The engine must still start,
 // keep the earlier rows and accept new ones.
 func TestPowerFailure(t *testing.T) {
-	testenv.InTurn(t, 4)
 	if os.Getenv(enginetest.AddressEnv) != "" {
 		t.Skip("tests the embedded engine's files, not an external server")
 	}
