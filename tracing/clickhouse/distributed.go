@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"strings"
 	"sync/atomic"
 
@@ -91,18 +93,28 @@ func addShardSettings(ctx context.Context, settings clickhouse.Settings) {
 //
 // ClickHouse does not report whether it skipped a shard. The queries therefore require all shards until one of them
 // fails, and the result is marked from then on. A nil *partial never skips.
-type partial struct{ skipping atomic.Bool }
+type partial struct {
+	skipping    atomic.Bool
+	interrupted atomic.Bool // a query lost a shard after it had begun to return rows
+}
 
 type partialKey struct{}
 
-// withPartial returns a context whose queries may skip unreachable shards, if the caller has allowed that. The caller
-// must pass its result to partial.mark.
-func withPartial(ctx context.Context) (context.Context, *partial) {
+// withPartial calls answer with a context whose queries may skip unreachable shards, if the caller has allowed that. answer must
+// pass its result to partial.mark. A query that was interrupted cannot be repeated alone, because some of its rows were already
+// used, so answer then starts again.
+func withPartial(ctx context.Context, answer func(context.Context)) {
 	if !trail.PartialAllowed(ctx) {
-		return ctx, nil
+		answer(ctx)
+		return
 	}
-	p := &partial{}
-	return context.WithValue(ctx, partialKey{}, p), p
+	first := &partial{}
+	answer(context.WithValue(ctx, partialKey{}, first))
+	if first.interrupted.Load() {
+		second := &partial{} // shares no values with the first; see sharedKey
+		second.skipping.Store(true)
+		answer(context.WithValue(ctx, partialKey{}, second))
+	}
 }
 
 func partialOf(ctx context.Context) *partial {
@@ -119,6 +131,13 @@ func (p *partial) startSkipping(err error) bool {
 	}
 	p.skipping.Store(true)
 	return true
+}
+
+// noteLateError records the error of a query that had begun to return rows.
+func (p *partial) noteLateError(err error) {
+	if p.startSkipping(err) {
+		p.interrupted.Store(true)
+	}
 }
 
 // mark updates a result if shards may have been skipped. The gap applies to every broker group and time, because the
@@ -138,10 +157,28 @@ func (p *partial) mark(answer *trail.Answer, reason *string, c *trail.Coverage) 
 // it is, but Status names those that this node cannot reach.
 var errShardDown = errors.New("a ClickHouse shard is unreachable or behind")
 
-// asShardDown converts ClickHouse's errors for an unavailable shard to errShardDown. It returns other errors unchanged.
-func asShardDown(err error) error {
-	if e, ok := errors.AsType[*clickhouse.Exception](err); ok && (e.Code == codeNoReplica || e.Code == codeReplicasStale) {
+// asShardDown converts the errors for an unavailable shard to errShardDown. It returns other errors unchanged.
+func (s *Store) asShardDown(err error) error {
+	diedInQuery := s.o.sharded() && (lostOtherServer(err) || isCutOff(err))
+	if diedInQuery || hasCode(err, codeNoReplica, codeReplicasStale) {
 		return errShardDown
 	}
 	return err
+}
+
+// lostOtherServer reports whether the server that runs a query lost its connection to a shard. A truncated file causes the
+// same codes as a truncated packet, so the text has to decide.
+func lostOtherServer(err error) bool {
+	endedEarly := hasCode(err, codeReadAfterEOF, codeCannotReadAll) && strings.Contains(err.Error(), "while receiving packet from")
+	return endedEarly || hasCode(err, codeSocketTimeout, codeNetwork)
+}
+
+// isCutOff reports whether the server that runs a query broke off its response without naming an error.
+func isCutOff(err error) bool {
+	if _, named := errors.AsType[*clickhouse.Exception](err); named || errors.Is(err, errDead) {
+		return false
+	}
+	op, ok := errors.AsType[*net.OpError](err)
+	wasReset := ok && op.Op == "read" && !op.Timeout()
+	return wasReset || errors.Is(err, io.ErrUnexpectedEOF)
 }

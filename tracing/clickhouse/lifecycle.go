@@ -49,6 +49,11 @@ type lookup struct {
 }
 
 func (s *Reader) lifecycles(ctx context.Context, ids []string, found []trail.Message, withClock bool) (all []trail.Lifecycle) {
+	withPartial(ctx, func(ctx context.Context) { all = s.tryLifecycles(ctx, ids, found, withClock) })
+	return all
+}
+
+func (s *Reader) tryLifecycles(ctx context.Context, ids []string, found []trail.Message, withClock bool) (all []trail.Lifecycle) {
 	s, err := s.steady(ctx)
 	var shippedTo int64
 	if err == nil {
@@ -60,7 +65,6 @@ func (s *Reader) lifecycles(ctx context.Context, ids []string, found []trail.Mes
 			Settlements: []trail.Settlement{}, Steps: []trail.Step{}, Events: []trail.Event{}, NotRecorded: []trail.Shipped{},
 			ShippedTo: shippedTo}})
 	}
-	ctx, partial := withPartial(ctx)
 	if err == nil {
 		err = s.readLifecycles(ctx, lookups, withClock)
 	}
@@ -88,7 +92,7 @@ func (s *Reader) lifecycles(ctx context.Context, ids []string, found []trail.Mes
 			l.Answer = trail.Found
 		}
 		l.finish()
-		partial.mark(&l.Answer, &l.Reason, &l.Coverage)
+		partialOf(ctx).mark(&l.Answer, &l.Reason, &l.Coverage)
 		all = append(all, l.Lifecycle)
 	}
 	return all

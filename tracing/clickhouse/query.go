@@ -176,8 +176,9 @@ func (s *Reader) execute(ctx context.Context, st statement, f func(driver.Rows) 
 			return fmt.Errorf("trail store: %w", err)
 		}
 	}
-	if err := rows.Err(); err != nil {
-		return fmt.Errorf("trail store: %w", asShardDown(err))
+	if err := s.asShardDown(rows.Err()); err != nil {
+		partialOf(ctx).noteLateError(err)
+		return fmt.Errorf("trail store: %w", err)
 	}
 	return nil
 }
@@ -195,5 +196,5 @@ func (s *Store) start(ctx context.Context, open func(context.Context, string, ..
 	for try := 0; try <= maxIdleConns && errors.Is(err, errDead) && ctx.Err() == nil; try++ {
 		rows, err = open(ctx, sql, args...)
 	}
-	return rows, asShardDown(err)
+	return rows, s.asShardDown(err)
 }

@@ -42,7 +42,12 @@ func (s *Reader) Search(ctx context.Context, q trail.Query) (trail.Matches, erro
 	return m, err
 }
 
-func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, error) {
+func (s *Reader) search(ctx context.Context, q trail.Query) (m trail.Matches, err error) {
+	withPartial(ctx, func(ctx context.Context) { m, err = s.trySearch(ctx, q) })
+	return m, err
+}
+
+func (s *Reader) trySearch(ctx context.Context, q trail.Query) (trail.Matches, error) {
 	began := time.Now()
 	if q.ToMicros <= q.FromMicros {
 		return trail.Matches{}, fmt.Errorf("search: invalid time range: the end must be after the start (from %d to %d µs)", q.FromMicros, q.ToMicros)
@@ -64,7 +69,6 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 	if !hides || q.Key == "" { // the number of scanned rows would reveal a hidden key or ID
 		ctx = context.WithValue(ctx, usageKey{}, u)
 	}
-	ctx, partial := withPartial(ctx)
 	m := trail.Matches{Messages: []trail.Message{}, Histogram: []trail.Bucket{}}
 	var matches scan
 	var missing *trail.Gap
@@ -90,7 +94,7 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 			m.Answer = trail.NotRecorded
 		}
 	}
-	partial.mark(&m.Answer, &m.Reason, &m.Coverage)
+	partialOf(ctx).mark(&m.Answer, &m.Reason, &m.Coverage)
 	m.RowsRead, m.BytesRead, m.ElapsedMicros = u.rows.Load(), u.bytes.Load(), time.Since(began).Microseconds()
 	return m, nil
 }

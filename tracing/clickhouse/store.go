@@ -167,6 +167,10 @@ const (
 	codeMemory            = 241
 	codeNoKeeper          = 225
 	codeReadOnly          = 242
+	codeReadAfterEOF      = 32
+	codeCannotReadAll     = 33
+	codeSocketTimeout     = 209
+	codeNetwork           = 210
 	codeNoReplica         = 279
 	codeReplicasStale     = 369
 	codeAccessDenied      = 497

@@ -19,6 +19,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -44,6 +45,7 @@ const serverDirEnv, serverLibraryEnv = "CONTRAIL_TEST_SERVER_DIR", "CONTRAIL_TES
 type pair struct {
 	addrs [2]string
 	stops []func()
+	kills []func()
 }
 
 var servers struct {
@@ -93,6 +95,17 @@ func NewServersWith(t testing.TB, settings [2]string, users ...User) [2]string {
 		t.Fatal(err)
 	}
 	return p.addrs
+}
+
+// NewMortalServers is like NewServers, and also returns a function that kills the server with an index.
+func NewMortalServers(t testing.TB) (addrs [2]string, kill func(server int)) {
+	t.Helper()
+	p := &pair{}
+	t.Cleanup(p.stop)
+	if err := p.start(defaultMacros, ""); err != nil {
+		t.Fatal(err)
+	}
+	return p.addrs, func(server int) { p.kills[server]() }
 }
 
 const (
@@ -156,9 +169,14 @@ func (p *pair) startServer(library, users string, config func(dir string) string
 		err = cmd.Start()
 	}
 	if err == nil {
+		var killed atomic.Bool
+		p.kills = append(p.kills, func() {
+			killed.Store(true)
+			_ = cmd.Process.Kill()
+		})
 		p.stops = append(p.stops, func() {
 			_ = lifeline.Close()
-			if err := cmd.Wait(); err != nil {
+			if err := cmd.Wait(); err != nil && !killed.Load() {
 				fmt.Fprintln(os.Stderr, "a ClickHouse server ended before its tests:", err)
 			}
 			_ = os.RemoveAll(dir)
