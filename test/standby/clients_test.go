@@ -28,6 +28,29 @@ func TestClientsListBothSites(t *testing.T) {
 	harness.RunClient(t, harness.GoClient(t, "grpcclient"), both, "normal", "grpc-")
 }
 
+// The primary is lost, and applications start before the standby is promoted.
+func TestJavaConsumersStartAtACutOffStandby(t *testing.T) {
+	s, _, west := startSites(t, harness.ClusterOptions{})
+	s.East.CreateOrderedTopic()
+	s.West.Each((*harness.Node).Start)
+	awaitFollowing(t, s.West)
+	s.Cut(true)
+	s.East.Each((*harness.Node).Kill)
+	start := func(scenario, option string) *harness.Client {
+		return harness.StartClient(t, harness.Java(t, "java", "5.5.0").Command(t, slices.Concat(harness.FastRebalance,
+			[]string{option, "-Dstarts=1", "contrail.Suite", strings.Join(s.West.NameServers(), ";"), scenario, "t-"})...)...)
+	}
+	consumers := []*harness.Client{start("chaos-consume", "-Dgroup=push"), start("chaos-poll", "-Dgroup=lite")}
+	for _, c := range consumers {
+		c.AwaitText("started")
+	}
+	change(t, west, "promote", "west", "--yes")
+	start("chaos-produce", "-Drate=60")
+	for _, c := range consumers {
+		c.AwaitEvents("deliveries", 100, func(e harness.Event) bool { return e.Kind == "C" })
+	}
+}
+
 // Three Java groups of two consumers each go through forced promotions while they have a backlog. The old primary is cut off first, so
 // their offsets are beyond the fork, and they reach the new primary at different times, after it has reused those offsets.
 // Once they have caught up, no restart makes them repeat a message.
@@ -65,7 +88,6 @@ func TestPromotionsSkipNothing(t *testing.T) {
 		}
 	}
 
-	// A Java consumer fails to start if it asks a standby that is cut off, so every client must be running before the first cut.
 	awaitTraffic(20)
 
 	primary, standby, names := s.East, s.West, []string{"west", "east"}

@@ -27,8 +27,7 @@ type forwarder struct {
 	next atomic.Uint32 // selects the name server; it moves on after a failure
 }
 
-// forward responds to a query as the primary does. If none of its name servers responds, forward closes the connection, which is the
-// only way to make a client try another one.
+// forward responds to a query as the primary does. If none of its name servers responds, forward turns the client away.
 func (s *Server) forward(c *rpc.Conn, call *rpc.Call, f *wire.Frame) {
 	var fields []rpc.Field
 	for _, name := range []string{"topic", "cluster", "namespace", "key"} {
@@ -56,7 +55,7 @@ func (s *Server) forward(c *rpc.Conn, call *rpc.Call, f *wire.Frame) {
 		}
 		return
 	}
-	c.End()
+	turnAway(c, call, f, "this site is the standby, and cannot reach the primary")
 }
 
 // connect returns a client for addr. With reuse, it may be an idle one, whose connection may have been closed.

@@ -162,13 +162,18 @@ func (s *Server) Close(c *rpc.Conn) {
 
 // Frame implements rpc.Handler. It serves one request.
 func (s *Server) Frame(c *rpc.Conn, f *wire.Frame) {
-	if !s.awaitRoutes(c, f) {
-		return
-	}
 	if f.Response() {
 		return
 	}
 	call := c.Call(f)
+	refusal := sessionOf(c).turnedAway
+	if refusal == "" {
+		refusal = s.awaitRoutes(f)
+	}
+	if refusal != "" {
+		turnAway(c, &call, f, refusal)
+		return
+	}
 	if wrongport.IsForBroker(f.Code) {
 		call.Fail(codeNotSupported, "request type %d not supported: %s", f.Code,
 			s.opts.Guide.Redirect(c.Addr.String(), wrongport.NameServer, wrongport.Broker))

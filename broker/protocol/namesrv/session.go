@@ -17,6 +17,8 @@ type Session struct {
 	// registered addresses.
 	Address  func(f *wire.Frame, broker string) string
 	External bool // whether the connection came through the external listener
+
+	turnedAway string // if set, why the connection is about to be closed; see turnAway
 }
 
 func (s *Session) session() *Session { return s }

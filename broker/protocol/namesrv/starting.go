@@ -3,7 +3,6 @@ package namesrv
 import (
 	"time"
 
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
@@ -12,18 +11,15 @@ const (
 	routePoll = 20 * time.Millisecond
 )
 
-// awaitRoutes holds a client's route query while the node is starting, and reports whether f may be served. With a partial
-// route, ordered producers would choose other queues for 30 s. If the wait is not enough, it closes the connection, which
-// makes the client keep its route and try another name server.
-func (s *Server) awaitRoutes(c *rpc.Conn, f *wire.Frame) bool {
+// awaitRoutes holds a client's route query while the node is starting, and returns why f may still not be served, or "". With a
+// partial route, ordered producers would choose other queues for 30 s.
+func (s *Server) awaitRoutes(f *wire.Frame) (missing string) {
 	if f.Code != wire.RouteInfo || s.opts.MissingRoutes == nil || f.FromContrail() {
-		return true
+		return ""
 	}
-	for end := time.Now().Add(routeHold); s.opts.MissingRoutes() != ""; time.Sleep(routePoll) {
-		if time.Now().After(end) {
-			c.End()
-			return false
+	for end := time.Now().Add(routeHold); ; time.Sleep(routePoll) {
+		if missing = s.opts.MissingRoutes(); missing == "" || time.Now().After(end) {
+			return missing
 		}
 	}
-	return true
 }

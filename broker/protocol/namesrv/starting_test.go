@@ -1,12 +1,16 @@
 package namesrv
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"log/slog"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
@@ -14,26 +18,72 @@ import (
 func TestNoRouteWhileStarting(t *testing.T) {
 	t.Parallel()
 	var missing atomic.Value
-	s, err := Start(Options{Listen: "127.0.0.1:0", Log: slog.Default(), MissingRoutes: func() string { return missing.Load().(string) }})
+	missing.Store("still starting")
+	s := startWith(t, Options{MissingRoutes: func() string { return missing.Load().(string) }})
+	checkTurnedAway(t, s, "still starting")
+	missing.Store("")
+	if f, err := askRoute(dialServer(t, s), wire.LanguageJava); err != nil || f.Code != codeTopicMissing {
+		t.Errorf("after the start: %+v, %v", f, err)
+	}
+}
+
+func TestNoRouteWithoutThePrimary(t *testing.T) {
+	t.Parallel()
+	checkTurnedAway(t, startWith(t, Options{Primary: func() []string { return nil }}), "cannot reach the primary")
+}
+
+func checkTurnedAway(t *testing.T, s *Server, reason string) {
+	t.Helper()
+	if f, err := askRoute(dialServer(t, s), wire.LanguageGo); err == nil {
+		t.Errorf("a Go client got %+v", f)
+	}
+	// A client that keeps asking must lose its connection too, or it would never try another name server.
+	java, errors := dialServer(t, s), 0
+	testenv.Eventually(t, "the connection to be closed", func() bool {
+		f, err := askRoute(java, wire.LanguageJava)
+		if err != nil {
+			return true
+		}
+		if f.Code != codeError || !strings.Contains(string(f.Remark), reason) {
+			t.Fatalf("a Java client got code %d: %s", f.Code, f.Remark)
+		}
+		errors++
+		return false
+	})
+	if errors == 0 {
+		t.Error("a Java client got no response")
+	}
+}
+
+func startWith(t *testing.T, o Options) *Server {
+	o.Listen, o.Log = "127.0.0.1:0", slog.Default()
+	s, err := Start(o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Shutdown(context.Background())
-	for _, reason := range []string{"starting", ""} {
-		missing.Store(reason)
-		c, err := net.Dial("tcp", s.Addr().String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		w := wire.Request(nil, wire.JSON, 1, wire.RouteInfo)
-		w.SetLanguage(wire.LanguageJava)
-		w.String("topic", "orders")
-		if _, err = c.Write(w.End(0)); err == nil {
-			_, err = rpc.ReadFrame(c, new(wire.Frame), nil)
-		}
-		c.Close()
-		if responded := err == nil; responded != (reason == "") {
-			t.Errorf("with missing routes %q: %v", reason, err)
-		}
+	t.Cleanup(func() { _ = s.Shutdown(context.Background()) })
+	return s
+}
+
+func dialServer(t *testing.T, s *Server) net.Conn {
+	c, err := net.Dial("tcp", s.Addr().String())
+	if err != nil {
+		t.Fatal(err)
 	}
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func askRoute(c net.Conn, language uint8) (*wire.Frame, error) {
+	w := wire.Request(nil, wire.JSON, 1, wire.RouteInfo)
+	w.SetLanguage(language)
+	w.String("topic", "orders")
+	// With its own version, the request would count as one of this program's, which is not held.
+	request := bytes.Replace(w.End(0), fmt.Append(nil, `"version":`, wire.OwnVersion), []byte(`"version":317`), 1)
+	if _, err := c.Write(request); err != nil {
+		return nil, err
+	}
+	f := new(wire.Frame)
+	_, err := rpc.ReadFrame(c, f, nil)
+	return f, err
 }

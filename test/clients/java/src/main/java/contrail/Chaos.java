@@ -23,6 +23,7 @@ import org.apache.rocketmq.common.message.MessageExt;
  *
  * <p>"A millis lane number broker queue offset" is an acknowledged send, "F millis lane number reason" is a send that
  * failed despite the client's retries, and "C millis lane number broker queue offset" is a consumed message.
+ * A consumer first prints "started".
  */
 final class Chaos {
     private static final int LANES = 48;
@@ -106,6 +107,7 @@ final class Chaos {
      */
     static void consume(String address, String prefix) throws Exception {
         DefaultMQPushConsumer c = start(address, prefix);
+        print("started");
         Thread stdinWatcher = watchStdin();
         while (stdinWatcher.isAlive()) {
             Thread.sleep(100);
@@ -123,6 +125,7 @@ final class Chaos {
         c.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
         c.subscribe(prefix + "chaos", "*");
         c.start();
+        print("started");
         Thread stdinWatcher = watchStdin();
         while (stdinWatcher.isAlive()) {
             for (MessageExt m : c.poll(100)) {
@@ -142,7 +145,7 @@ final class Chaos {
                 c.start();
                 return c;
             } catch (IllegalStateException e) {
-                if (attempt == 5) {
+                if (attempt == Integer.getInteger("starts", 5)) {
                     throw e;
                 }
                 e.printStackTrace();
