@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -40,6 +41,7 @@ func inExample(t *testing.T, dir, cache string, offline bool) (string, error) {
 }
 
 func TestTheSpringBootExampleNeedsNoDownload(t *testing.T) {
+	testenv.InTurn(t, 4)
 	dir, cache := example(t), t.TempDir()
 	output, err := inExample(t, dir, cache, true)
 	if err != nil && strings.Contains(output, "offline mode") { // Maven has yet to download the example's dependencies

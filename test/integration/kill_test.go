@@ -113,6 +113,7 @@ func check(t *testing.T, p *harness.Process, l *harness.Load, acked []harness.Ac
 // TestKillNineUnderLoad kills the broker twenty times under load: no acknowledged message is lost, offsets are dense,
 // and the trail is complete after the last recovery.
 func TestKillNineUnderLoad(t *testing.T) {
+	testenv.InTurn(t, 0)
 	const rounds = 20
 	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	l := &harness.Load{Addr: p.Broker, Topic: loadTopic, Conns: 16}
