@@ -27,15 +27,25 @@ type frame struct {
 }
 
 // scanText scans JSON, and texts that also consist of names and values: Java's toString, Python's repr and URL-encoded
-// forms. depth counts the JSON strings around the text. The result reports whether the text has a field or a list.
+// forms. It never rejects a text, because a damaged one may still have IDs. Anything that JSON does not allow only makes the
+// result irregular. depth counts the JSON strings around the text.
+//
+// The result reports whether the text has a field or a list. Without one, the caller treats it as a bare value or as free text.
+//
+// This runs for every message, so it is a single loop that keeps its state in local variables.
 func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bool) {
 	var stack [maxDepth]frame
 	var name []byte // of the next value; nil if there is none
-	open, outside, isJSON := 0, len(s.path), true
+	open := 0       // frames in stack
+	outside := len(s.path)
+	isJSON := true
+	maySkip := len(s.rule.fields) == 0 // a rule can name any field
 	for i := 0; i < len(text); {
-		if name == nil && len(s.rule.fields) == 0 {
-			end := skipMembers(text, i)
-			hasFields, i = hasFields || end > i, end
+		if name == nil && maySkip {
+			if end := skipMembers(text, i); end > i {
+				hasFields = true
+				i = end
+			}
 			if i == len(text) {
 				break
 			}
@@ -46,17 +56,25 @@ func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bo
 			i++
 			continue
 		case ',', ';', '&':
-			name, isJSON, i = nil, isJSON && c == ',', i+1
+			isJSON = isJSON && c == ','
+			name = nil
+			i++
 			continue
 		case '{', '[', '(':
 			if open == maxDepth {
-				s.result.State, i = Limited, len(text)
+				s.result.State = Limited
+				i = len(text)
 				continue
 			}
 			stack[open] = frame{pathBytes: len(s.path), isList: c == '[', skips: name != nil && !s.mayIndex(name)}
+			open++
 			s.enter(name, c == '[')
-			hasFields = hasFields || c == '[' && i == 0 && text[len(text)-1] == ']' || string(text) == "{}"
-			open, name, isJSON, i = open+1, nil, isJSON && c != '(', i+1
+			// A bracket alone proves no structure, as in "[INFO] paid" or "{TRADE}_T17".
+			isWholeList := c == '[' && i == 0 && text[len(text)-1] == ']'
+			hasFields = hasFields || isWholeList || string(text) == "{}"
+			isJSON = isJSON && c != '('
+			name = nil
+			i++
 			continue
 		case '}', ']', ')':
 			isJSON = isJSON && open > 0 && c != ')'
@@ -64,11 +82,11 @@ func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bo
 				open--
 				s.leave(stack[open].pathBytes)
 			}
-			name, i = nil, i+1
+			name = nil
+			i++
 			continue
 		}
 
-		inList := open > 0 && stack[open-1].isList
 		isQuoted := c == '"' || c == '\''
 		var token []byte
 		if isQuoted {
@@ -76,40 +94,53 @@ func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bo
 		} else {
 			token, i = wordAt(text, i, name != nil)
 		}
-		if i > len(text) || i == len(text) && truncated { // the rest of the token is missing
+		if isCutOff := i > len(text) || i == len(text) && truncated; isCutOff { // a part of an ID may be another order's ID
 			isJSON = false
 			break
 		}
-		next := i
-		for next < len(text) && text[next] <= ' ' && (isQuoted || text[next] == ' ') {
-			next++
-		}
-		var after byte
-		if next < len(text) {
-			after = text[next]
-		}
+		after, next := byteAfter(text, i, isQuoted)
+		inList := open > 0 && stack[open-1].isList
+		isWholeText := isQuoted && open == 0 // a producer has encoded its JSON twice
 		switch {
 		case (after == ':' || after == '=') && (name == nil || isQuoted):
-			name, hasFields, isJSON, i = unescape(token, &s.names[depth]), true, isJSON && c == '"' && after == ':', next+1
+			// A quoted name replaces a pending one, which was only a label, as in `paid: "orderId": 7`.
+			name = unescape(token, &s.names[depth])
+			hasFields = true
+			isJSON = isJSON && c == '"' && after == ':'
+			i = next + 1
 			continue
-		case !isQuoted && (after == '{' || after == '[' || after == '('): // the name of a class, as in Set[1, 2]
+		case !isQuoted && (after == '{' || after == '[' || after == '('):
+			// This is a class, as in ids=Set[1, 2]. The pending name belongs to its contents.
 			isJSON = false
 			continue
-		case name == nil && !inList && !(isQuoted && open == 0):
+		case name == nil && !inList && !isWholeText: // free text between the fields
 			isJSON = false
-		case isQuoted && isDocument(token):
+		case isQuoted && isDocument(token): // it may have IDs whatever its own name is
 			hasFields = s.scanEmbedded(name, token, depth) || hasFields
 		case name == nil && (!inList || stack[open-1].skips), name != nil && !s.mayIndex(name):
+			// The value cannot be an ID, so it does not count toward maxMembers.
 		case isQuoted:
 			s.member(name, unescape(token, &s.strings[depth]))
 		default:
 			s.member(name, unquoted(token))
 		}
-		name, isJSON = nil, isJSON && c != '\''
+		isJSON = isJSON && c != '\''
+		name = nil
 	}
 	s.leave(outside)
 	s.result.Irregular = s.result.Irregular || !isJSON || open > 0
 	return hasFields
+}
+
+// byteAfter returns the byte that follows a token that ends at i, and its index. It returns 0 at the end of text. JSON allows
+// line breaks after a string, but a word ends with its line, so that it does not become the name or the class of the next line.
+func byteAfter(text []byte, i int, isQuoted bool) (after byte, at int) {
+	for ; i < len(text); i++ {
+		if c := text[i]; c > ' ' || !isQuoted && c != ' ' {
+			return c, i
+		}
+	}
+	return 0, i
 }
 
 // skipMembers returns the index after any members at i that the default rule ignores, if they have the most common form:
@@ -121,7 +152,8 @@ func skipMembers(text []byte, i int) int {
 			return i
 		}
 		end := colon + 1
-		if text[end] == '"' && text[end+1] != '{' && text[end+1] != '[' {
+		mayBeDocument := text[end+1] == '{' || text[end+1] == '[' // scanText must look inside
+		if text[end] == '"' && !mayBeDocument {
 			end = plainStringEnd(text, end)
 		}
 		for end >= 0 && end < len(text) && isDigit(text[end]) {
