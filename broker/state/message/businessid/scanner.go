@@ -62,6 +62,7 @@ type Scanner struct {
 	properties map[string]*field // by name
 	// Buffers for unescaped text, one for each level of JSON in a string.
 	names, strings [maxEmbedded][]byte
+	gbk            []byte // see withoutGBKBackslashes
 	proto          protoState
 
 	// The state of the current message.
@@ -120,7 +121,7 @@ func (s *Scanner) scanBody(body []byte, truncated bool) {
 	case text[0] == '<':
 		hasFields = s.scanXML(text)
 	case bytes.ContainsAny(head, "{[=:"):
-		hasFields = s.scanText(text, truncated, 0)
+		hasFields = s.scanText(s.withoutGBKBackslashes(text), truncated, 0)
 	}
 	isJSON := hasFields && (text[0] == '{' || text[0] == '[')
 	s.result.Irregular = s.result.Irregular || !isJSON || truncated
