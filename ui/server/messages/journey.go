@@ -116,12 +116,14 @@ func dependsOnIDs(j *api.KeyJourney) bool {
 	return j.Answer != trail.Failed && (len(j.Stops) == 0 || slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Field != "" }))
 }
 
-// polledJourneyOf is JourneyOf without the topics that index only named fields. Listing those is too costly for a request that polls.
+// polledJourneyOf is the part of JourneyOf that is cheap enough to repeat while a request waits for a message. It leaves out the
+// unreached steps, and the topics that index only named fields.
 func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query, withForms bool) api.KeyJourney {
 	ctx = trail.ForLookup(ctx)
 	from, to, byKey := q.FromMicros, q.ToMicros, q.Key != ""
 	out := api.KeyJourney{Key: cmp.Or(q.Key, q.Trace), FromMicros: from, ToMicros: to, Now: time.Now().UnixMilli()}
-	q.Limit, q.Buckets = journeyCopies, -1
+	q.Limit = journeyCopies
+	q.Buckets = -1 // no histogram
 	began, _ := trail.Began(ctx)
 	current := to >= began.UnixMicro()
 	if current { // also find the copies that are stored during the request, or by a node whose clock is ahead
@@ -145,18 +147,9 @@ func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query, withForms
 	addOmitted(c.Omitted, &out.Coverage)
 	var rejected []trail.Event
 	onlyField := withIDs && name != "" && name != trail.AnyField
-	if byKey && !onlyField && !c.TrailOff() && m.Answer != trail.Failed { // the record of a rejection has only keys
-		var err error
-		rejected, err = c.Trail.RefusedMessages(ctx, q.Key, from, to, journeyRejections)
-		if err != nil {
-			out.Answer, out.Reason = trail.Failed, call.Clip(trail.ErrorText(err))
-			out.Coverage.Add(trail.Gap{Code: trail.GapFailed, Source: trail.SourceJournal, Reason: out.Reason})
-		} else if len(rejected) == journeyRejections {
-			out.Coverage.Add(trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal,
-				FromMicros: from, ToMicros: rejected[0].AtMicros})
-		}
+	if byKey && !onlyField { // the record of a rejection has only keys
+		rejected = rejectedSends(c, ctx, q.Key, &out)
 	}
-	rejected = slices.DeleteFunc(rejected, func(h trail.Event) bool { return !call.CanRead(ctx, h.Topic) })
 	var others otherForms
 	if withForms && !shared {
 		others = s.searchOtherForms(ctx, q, m.Messages)
@@ -168,11 +161,17 @@ func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query, withForms
 	if len(rejected) > 0 && out.Answer == trail.Nothing {
 		out.Answer = trail.Found
 	}
+	// If the search has found every copy of its messages, their lifecycles need no second search by message ID. A search by trace
+	// gives no such guarantee, and the other forms come from searches of their own.
 	var copies []trail.Message
-	if byKey && current && len(others.copies) == 0 && hasAllCopies(c, ctx, &m, from) && (len(out.Fields) == 0 || copiesShareIDs(c, ctx, m.Messages, known, q.ToMicros)) {
-		copies = m.Messages
+	if byKey && current && len(others.copies) == 0 && hasAllCopies(c, ctx, &m, from) {
+		onlyKeys := len(out.Fields) == 0
+		if onlyKeys || copiesShareIDs(c, ctx, m.Messages, known, q.ToMicros) {
+			copies = m.Messages
+		}
 	}
-	out.Lifecycles, out.FieldNotes = addVerdicts(c, ctx, j.Stops, copies), journey.DescribeFields(call.Clip(q.Key), out.Fields)
+	out.Lifecycles = addVerdicts(c, ctx, j.Stops, copies)
+	out.FieldNotes = journey.DescribeFields(call.Clip(q.Key), out.Fields)
 	if shared { // the messages are unrelated, so notes about their order or duplicates would be wrong
 		out.Stops, out.Notes, out.Summary, out.More = j.Stops, j.Notes, j.SharedSummary(out.Fields), true
 		return out
@@ -185,6 +184,23 @@ func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query, withForms
 		addUnindexed(c, ctx, &out)
 	}
 	return out
+}
+
+// rejectedSends returns the rejected sends with a key in the range of j that the user may see. It records in j if that search fails
+// or reaches its limit, because the journey may then lack a send.
+func rejectedSends(c *call.Call, ctx context.Context, key string, j *api.KeyJourney) []trail.Event {
+	if c.TrailOff() || j.Answer == trail.Failed {
+		return nil
+	}
+	rejected, err := c.Trail.RefusedMessages(ctx, key, j.FromMicros, j.ToMicros, journeyRejections)
+	if err != nil {
+		j.Answer, j.Reason = trail.Failed, call.Clip(trail.ErrorText(err))
+		j.Coverage.Add(trail.Gap{Code: trail.GapFailed, Source: trail.SourceJournal, Reason: j.Reason})
+	} else if len(rejected) == journeyRejections {
+		j.Coverage.Add(trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal,
+			FromMicros: j.FromMicros, ToMicros: rejected[0].AtMicros})
+	}
+	return slices.DeleteFunc(rejected, func(e trail.Event) bool { return !call.CanRead(ctx, e.Topic) })
 }
 
 // addUnindexed adds the ranges in which business IDs could not be searched. If the value was found, it ignores those that ended
@@ -277,7 +293,8 @@ func findingsOfStops(c *call.Call, stops []journey.Stop, all []inspect.Topic, no
 	return out
 }
 
-// addVerdicts looks up the lifecycles of the newest messages, adds their verdicts to the stops, and returns them.
+// addVerdicts looks up the lifecycles of the newest messages, adds their verdicts to the stops, and returns them. copies
+// is either empty, or has every stored copy that has the key.
 func addVerdicts(c *call.Call, ctx context.Context, stops []journey.Stop, copies []trail.Message) []api.MessageLife {
 	var sent []*journey.Stop
 	var ids []string
