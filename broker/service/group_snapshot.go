@@ -9,6 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/core"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
@@ -152,26 +153,69 @@ func (s *Inspect) count(name string, now int64) *countedGroup {
 		return nil
 	}
 	topics := s.addBacklog(&g, &config)
-	c := &countedGroup{lag: g.LagMessages, oldestWaiting: g.OldestWaiting, oldestReady: g.OldestReady, queues: g.Queues,
-		lastConsumed: g.LastConsumed, topics: topics, system: g.System}
-	inconsistent := g.Online && !g.Consistent || len(g.SharedIDs)+len(g.Unordered) > 0
 	controlled := s.store.Opts.Controls.Group(name) != nil
-	c.notable = g.LagMessages > 0 || inconsistent || controlled || s.hasLostMessages(name)
-	// Heartbeats reveal a shared client ID, and time reveals that a FIFO topic is not consumed in order.
-	undecided := len(g.ClientIDs()) < len(g.Members) || g.Online && len(s.unorderedFIFO(&g, &config)) > 0
-	c.moving = undecided || controlled || g.Awaited > 0 || g.Online && g.LagMessages > 0
-	for _, m := range g.Members {
-		c.activeAt = max(c.activeAt, m.ConnectedAt)
+	return &countedGroup{
+		lag: g.LagMessages, oldestWaiting: g.OldestWaiting, oldestReady: g.OldestReady, lastConsumed: g.LastConsumed,
+		queues: g.Queues, topics: topics, system: g.System,
+		notable:  controlled || s.isNotable(&g),
+		moving:   controlled || s.movesByItself(&g, &config, now), // the end of a pause is not in shard.Changes
+		activeAt: lastActive(&g),
+	}
+}
+
+// isNotable reports whether a group's backlog or consumers may deserve a finding or an alert.
+func (s *Inspect) isNotable(g *inspect.Group) bool {
+	inconsistent := g.Online && !g.Consistent || len(g.SharedIDs)+len(g.Unordered) > 0
+	hasDroppedMessages := slices.ContainsFunc(g.Queues, func(row inspect.GroupQueue) bool {
+		return row.Unsubscribed && row.Max > row.Committed
+	})
+	return g.LagMessages > 0 || inconsistent || hasDroppedMessages || s.hasLostMessages(g.Name)
+}
+
+// movesByItself reports whether a group's count can become outdated although shard.Changes names neither the group nor its topics.
+func (s *Inspect) movesByItself(g *inspect.Group, config *catalog.Group, now int64) bool {
+	switch {
+	case g.Online && g.LagMessages > 0: // each pull puts messages in flight, but only a first pull is recorded as a change
+		return true
+	case g.Awaited > 0: // the wait for the consumers from before a restart ends with time
+		return true
+	case len(g.ClientIDs()) < len(g.Members): // further heartbeats tell a shared client ID from a reconnect
+		return true
+	case g.Online && len(s.unorderedFIFO(g, config)) > 0: // the verdict depends on locks and on lockGrace
+		return true
 	}
 	for i := range g.Queues {
-		row := &g.Queues[i]
-		c.activeAt = max(c.activeAt, row.LastCommit)
-		c.notable = c.notable || row.Unsubscribed && row.Max > row.Committed
-		readsUnannounced := !g.Online && now-row.LastPull < core.ReadingFor.Milliseconds()
-		followsFilter := g.Online && row.Filtered > 0 // a heartbeat may change the subscription
-		c.moving = c.moving || followsFilter || readsUnannounced || row.Estimated || row.Head != nil || row.QueueID == inspect.AllLite
+		if rowMovesByItself(&g.Queues[i], g.Online, now) {
+			return true
+		}
 	}
-	return c
+	return false
+}
+
+func rowMovesByItself(row *inspect.GroupQueue, online bool, now int64) bool {
+	switch {
+	case row.Estimated: // each count reads more of the backlog's tags
+		return true
+	case row.Head != nil: // it describes locks and leases, which expire
+		return true
+	case row.QueueID == inspect.AllLite: // its sum comes from a cache that is refreshed on its own schedule
+		return true
+	case online: // a heartbeat may change the subscription
+		return row.Filtered > 0
+	}
+	// A consumer can pull without sending heartbeats, and so without being online.
+	return now-row.LastPull < core.ReadingFor.Milliseconds()
+}
+
+// lastActive returns the time of a group's last commit or new consumer, in Unix ms.
+func lastActive(g *inspect.Group) (at int64) {
+	for i := range g.Members {
+		at = max(at, g.Members[i].ConnectedAt)
+	}
+	for i := range g.Queues {
+		at = max(at, g.Queues[i].LastCommit)
+	}
+	return at
 }
 
 // hasLostMessages reports whether a group has ever had a dead letter, or lost a message to retention.
