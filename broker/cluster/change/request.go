@@ -49,14 +49,16 @@ func encoded[T any](v T, rejected *service.Error) ([]byte, *service.Error) {
 // Request checks an operator's change, and returns once it is committed. It waits for elections, and starts over if the topology has
 // changed since the checks. A commit without a response may still take effect, so every later failure reports an unknown outcome.
 func (e *Executor) Request(ctx context.Context, c inspect.ClusterChange) (result inspect.ChangeResult, rejected *service.Error) {
-	start, mayCommit := e.host.Now(), false
+	start := e.host.Now()
+	ledAt := start     // when the meta group was last known to have a leader
+	mayCommit := false // an attempt has had an unknown outcome
 	defer func() {
 		if rejected != nil && mayCommit {
 			rejected = service.Reject(rejected.Code, "%s the change may or may not take effect; repeat the command to find out: %s",
 				service.OutcomeUnknown, strings.TrimPrefix(rejected.Text, service.OutcomeUnknown+" "))
 		}
 	}()
-	for ledAt := start; ; e.host.Sleep(ctx, meta.RetryInterval) {
+	for ; ; e.host.Sleep(ctx, meta.RetryInterval) {
 		d, err := e.check(ctx, c)
 		if err != nil {
 			return inspect.ChangeResult{}, service.Reject(service.CodeInvalidParameter, "%v", err)
@@ -72,13 +74,20 @@ func (e *Executor) Request(ctx context.Context, c inspect.ClusterChange) (result
 			return result, nil
 		}
 		rejected = e.submit(ctx, d.Step.Change)
-		mayCommit = mayCommit || rejected != nil && strings.HasPrefix(rejected.Text, service.OutcomeUnknown)
-		if rejected == nil && c.Kind == inspect.RemoveGroup {
-			return e.asCommitted(ctx, c.Group, result), nil
+		if rejected == nil {
+			if c.Kind == inspect.RemoveGroup {
+				result = e.asCommitted(ctx, c.Group, result)
+			}
+			return result, nil
 		}
-		if rejected == nil || rejected.Code != service.CodeServiceNotAvailable {
+		if strings.HasPrefix(rejected.Text, service.OutcomeUnknown) {
+			mayCommit = true
+		}
+		if isTemporary := rejected.Code == service.CodeServiceNotAvailable; !isTemporary {
 			return result, rejected
 		}
+		// An outage counts from its own start, so that a command fails at once if the majority has long been lost. A replica
+		// that has had no leader since it started does not know that time.
 		now, state := e.host.Now(), e.meta().State()
 		if state.Leader != 0 {
 			ledAt = now
@@ -95,6 +104,7 @@ func (e *Executor) Request(ctx context.Context, c inspect.ClusterChange) (result
 	}
 }
 
+// unanswered reports whether an obstacle only means that a group or a node has not responded, as happens during an election.
 func unanswered(o inspect.Obstacle) bool {
 	return o.Code == plan.NoLeader || o.Code == plan.NoAnswer || o.Code == plan.TopicsUnknown
 }

@@ -110,10 +110,8 @@ func (s *State) advance(g *Group, m move) Decision {
 	case m.to != 0 && (s.isDown(m.to) || s.fitness(m.to) == inspect.CannotStore):
 		return s.targetUnusable(g, m)
 	}
-	// A leader of release 0.6.0 waits a day for an abandoned learner. Any other removes it first, and at once.
-	abandoned := func(id uint64) bool { return s.isDown(id) && !s.needs(g, id) }
-	if i := slices.IndexFunc(st.Members.Learners, abandoned); i >= 0 && g.Leader != s.Self {
-		return hindered(inspect.Blocks, "leader-awaits-lost", "group", g.Name, "node", g.Leader, "lost", st.Members.Learners[i])
+	if lost := s.learnerAwaitedInVain(g); lost != 0 {
+		return hindered(inspect.Blocks, "leader-awaits-lost", "group", g.Name, "node", g.Leader, "lost", lost)
 	}
 	var c shard.MemberChange
 	if slices.Contains(st.Members.Voters, m.from) {
@@ -142,6 +140,22 @@ func (s *State) advance(g *Group, m move) Decision {
 		return s.majorityAtRisk(g, c.Remove)
 	}
 	return changeMembers(g, c)
+}
+
+// learnerAwaitedInVain returns a learner that is down and that no move needs, if another node leads the group. Otherwise it returns 0.
+//
+// A leader of this release removes such a learner at once, in Replicas.next. If one remains, the leader is therefore probably of
+// release 0.6.0, which waits a day for it and takes no other step.
+func (s *State) learnerAwaitedInVain(g *Group) uint64 {
+	if g.Leader == s.Self {
+		return 0
+	}
+	for _, id := range g.raft().Members.Learners {
+		if s.isDown(id) && !s.needs(g, id) {
+			return id
+		}
+	}
+	return 0
 }
 
 // CatchingUp is the code of the obstacle that a learner is until it can vote.
