@@ -38,6 +38,10 @@ type kind struct {
 	firstMicros, lastMicros int64
 }
 
+func newKind(minutes int) *kind {
+	return &kind{counts: make(series, minutes+1), firstMicros: math.MaxInt64}
+}
+
 // isNew reports whether a kind first appeared much later than its own pace can explain.
 func (k *kind) isNew(since *kind) bool {
 	const intervals = 10
@@ -54,61 +58,99 @@ type timeline struct {
 	windows           []window
 }
 
+// timelineOf returns the timeline of the link between from and the steps of f. history may also have messages of other steps.
 func timelineOf(history shapes, from trail.FlowStep, f *trail.FollowUp) *timeline {
-	own, spans := shapes{}, map[int64]trail.StepShape{}
-	for key, shape := range history {
-		if from.Has(&shape.Message) || f.IsNext(&shape.Message) {
-			span, known := spans[key.minute]
-			if !known || shape.FirstMicros < span.FirstMicros {
-				span.FirstMicros = shape.FirstMicros
-			}
-			span.Count, span.AppendedMicros = span.Count+shape.Count, max(span.AppendedMicros, shape.AppendedMicros)
-			own[key], spans[key.minute] = shape, span
-		}
-	}
+	own := maps.Clone(history)
+	maps.DeleteFunc(own, func(_ shapeKey, shape *trail.StepShape) bool {
+		return !from.Has(&shape.Message) && !f.IsNext(&shape.Message)
+	})
+	spans := spansOf(own)
 	minutes := slices.Sorted(maps.Keys(spans))
-	newKind := func() *kind { return &kind{counts: make(series, len(minutes)+1), firstMicros: math.MaxInt64} }
-	t := &timeline{expected: newKind(), carried: newKind(), earlier: map[string]*kind{}, later: map[string]*kind{}, micros: series{0}, ends: []int64{0}}
-	for i, minute := range minutes {
-		span, covered := spans[minute], float64(time.Minute.Microseconds())
-		if n := float64(span.Count); n > 1 {
-			covered = min(covered, float64(span.AppendedMicros-span.FirstMicros+1)*n/(n-1))
-		}
-		t.micros, t.ends = append(t.micros, t.micros[i]+covered), append(t.ends, span.AppendedMicros)
-		for length := 1; length <= i; length *= 2 {
-			t.windows = append(t.windows, window{i + 1 - length, i + 1})
-		}
-		t.windows = append(t.windows, window{0, i + 1})
+	t := &timeline{
+		expected: newKind(len(minutes)), carried: newKind(len(minutes)), earlier: map[string]*kind{}, later: map[string]*kind{},
+		micros: series{0}, ends: []int64{0}, windows: doublingWindows(len(minutes)),
+	}
+	for _, minute := range minutes {
+		t.micros = append(t.micros, spans[minute].coveredMicros())
+		t.ends = append(t.ends, spans[minute].lastMicros)
 	}
 	for key, shape := range own {
-		var k *kind
-		var fieldless map[string]*kind
-		switch m := &shape.Message; {
-		case f.IsNext(m) && !f.CarriesField(m) && !f.MayCarryMore(m):
-			fieldless = t.later
-		case m.Hidden(): // it is counted when it is delivered
-			continue
-		case f.IsNext(m): // one that is not indexed may have the field too
-			k = t.carried
-		case f.ExpectsField(m) || f.MayExpectMore(m):
-			k = t.expected
-		default:
-			fieldless = t.earlier
+		if k := t.kindOf(&shape.Message, key.kind, f); k != nil {
+			i, _ := slices.BinarySearch(minutes, key.minute)
+			k.counts[i+1] += float64(shape.Count)
+			k.firstMicros = min(k.firstMicros, shape.FirstMicros)
+			k.lastMicros = max(k.lastMicros, shape.AppendedMicros)
 		}
-		if k == nil {
-			if fieldless[key.kind] == nil {
-				fieldless[key.kind] = newKind()
-			}
-			k = fieldless[key.kind]
-		}
-		i, _ := slices.BinarySearch(minutes, key.minute)
-		k.counts[i+1] += float64(shape.Count)
-		k.firstMicros, k.lastMicros = min(k.firstMicros, shape.FirstMicros), max(k.lastMicros, shape.AppendedMicros)
 	}
+	t.micros.accumulate()
 	for _, k := range slices.Concat([]*kind{t.expected, t.carried}, slices.Collect(maps.Values(t.earlier)), slices.Collect(maps.Values(t.later))) {
 		k.counts.accumulate()
 	}
 	return t
+}
+
+// kindOf returns the kind in which a message counts, or nil. A kind without the field is created under name when it first occurs.
+func (t *timeline) kindOf(m *trail.Message, name string, f *trail.FollowUp) *kind {
+	var fieldless map[string]*kind
+	switch {
+	case f.IsNext(m) && !f.CarriesField(m) && !f.MayCarryMore(m): // even a scheduled one may be a follow-up, and so casts doubt
+		fieldless = t.later
+	case m.Hidden(): // it is counted when it is delivered
+		return nil
+	case f.IsNext(m): // one that is not indexed may have the field too
+		return t.carried
+	case f.ExpectsField(m) || f.MayExpectMore(m):
+		return t.expected
+	default:
+		fieldless = t.earlier
+	}
+	if fieldless[name] == nil {
+		fieldless[name] = newKind(len(t.ends) - 1)
+	}
+	return fieldless[name]
+}
+
+// A minuteSpan describes all of a link's messages in one minute.
+type minuteSpan struct {
+	count                   uint64
+	firstMicros, lastMicros int64
+}
+
+func spansOf(all shapes) map[int64]minuteSpan {
+	spans := map[int64]minuteSpan{}
+	for key, shape := range all {
+		span, known := spans[key.minute]
+		if !known || shape.FirstMicros < span.firstMicros {
+			span.firstMicros = shape.FirstMicros
+		}
+		span.lastMicros = max(span.lastMicros, shape.AppendedMicros)
+		span.count += shape.Count
+		spans[key.minute] = span
+	}
+	return spans
+}
+
+// coveredMicros estimates for how long the link had traffic in the minute. A range can start or end within a minute, whose rate
+// would seem too low if it counted as a whole one.
+func (s minuteSpan) coveredMicros() float64 {
+	whole := float64(time.Minute.Microseconds())
+	if s.count <= 1 {
+		return whole
+	}
+	n := float64(s.count)
+	return min(whole, float64(s.lastMicros-s.firstMicros+1)*n/(n-1)) // n messages have only n-1 intervals between them
+}
+
+// doublingWindows returns the windows in which to look for a change. For each end, their lengths double. Any run of minutes then has a
+// window that covers at least half of it, and the number of windows is not quadratic.
+func doublingWindows(minutes int) (all []window) {
+	for end := 1; end <= minutes; end++ {
+		for length := 1; length < end; length *= 2 {
+			all = append(all, window{end - length, end})
+		}
+		all = append(all, window{0, end})
+	}
+	return all
 }
 
 // hasLostField reports whether a kind of the earlier step's messages seems to have the ID under another name: it lacks the field, and

@@ -228,38 +228,60 @@ func (o overlap) doubt() int {
 	return namesDiffer
 }
 
-// overlaps returns the columns that share enough values.
+// overlaps returns the columns that share enough values. countValues must have run.
 func (c *census) overlaps() (all []overlap) {
+	for _, p := range c.profiles {
+		if p.mayIdentify() && p.acrossTags >= minKeys { // the steps are tags of one topic
+			all = append(all, overlap{p, p, p.acrossTags})
+		}
+	}
+	for both, n := range c.countShared() {
+		o := overlap{both[0], both[1], n}
+		if (c.isSubstantial(o) || o.isRareBranch()) && !o.a.conflictsWith(o.b) {
+			all = append(all, o)
+		}
+	}
+	return all
+}
+
+// countShared returns the number of sampled values that each pair of columns has in common.
+func (c *census) countShared() map[[2]*profile]int {
 	shared := map[[2]*profile]int{}
 	var columns []*profile
 	for _, occurrences := range c.byValue {
 		columns = columns[:0]
-		for _, o := range occurrences { // countValues has sorted them
-			if o.mayIdentify() && (len(columns) == 0 || columns[len(columns)-1] != o.profile) {
+		for _, o := range occurrences { // countValues has sorted them by column, so each pair always has the same order
+			isNew := len(columns) == 0 || columns[len(columns)-1] != o.profile
+			if isNew && o.mayIdentify() {
 				columns = append(columns, o.profile)
 			}
 		}
-		for i := 0; i < len(columns) && len(columns) <= maxColumnsOfValue; i++ {
-			for _, other := range columns[i+1:] {
-				shared[[2]*profile{columns[i], other}]++
+		if len(columns) > maxColumnsOfValue {
+			continue
+		}
+		for i, a := range columns {
+			for _, b := range columns[i+1:] {
+				shared[[2]*profile{a, b}]++
 			}
 		}
 	}
-	for _, p := range c.profiles {
-		if p.mayIdentify() && p.acrossTags >= minKeys {
-			all = append(all, overlap{p, p, p.acrossTags})
-		}
-	}
-	for both, n := range shared {
-		a, b := both[0], both[1]
-		rateA, rateB := int(c.oneIn[a.topic]), int(c.oneIn[b.topic])
-		smaller, estimate := min(a.values*rateA, b.values*rateB), n*max(rateA, rateB)
-		isRareBranch := n == min(a.values, b.values) && (n > 1 || overlap{a: a, b: b}.hasAnID()) // one key may be a constant
-		if (n >= minKeys && 100*estimate >= minSharedPercentage*smaller || isRareBranch) && !a.conflictsWith(b) {
-			all = append(all, overlap{a, b, n})
-		}
-	}
-	return all
+	return shared
+}
+
+// isSubstantial reports whether two columns share a fair part of the smaller one. Their topics may be sampled at different rates.
+// The rates are powers of two, so the sparser sample is a subset of the other, and the shared values were sampled at its rate.
+func (c *census) isSubstantial(o overlap) bool {
+	rateA, rateB := int(c.oneIn[o.a.topic]), int(c.oneIn[o.b.topic])
+	smaller := min(o.a.values*rateA, o.b.values*rateB)
+	shared := o.shared * max(rateA, rateB)
+	return o.shared >= minKeys && 100*shared >= minSharedPercentage*smaller
+}
+
+// isRareBranch reports whether every sampled value of one column is in the other. That finds a step that few cases take, such as a
+// refund, even if it has fewer than minKeys values.
+func (o overlap) isRareBranch() bool {
+	mayBeConstantKey := o.shared == 1 && !o.hasAnID()
+	return o.shared == min(o.a.values, o.b.values) && !mayBeConstantKey
 }
 
 // credible returns the overlaps that are unlikely to be chance, the most credible first.

@@ -49,78 +49,122 @@ func MayHaveChangedForm(ctx context.Context, source IDSource, from trail.FlowSte
 	if h == nil {
 		return nil, trail.ErrNoIDIndex
 	}
+	s := newFormSearch(source, from, &f, h, values)
+	later, err := s.readLater(ctx)
+	if err != nil || len(later) == 0 {
+		return inDoubt, err
+	}
+	// After an error, fewer messages are explained, so the result errs toward doubt.
+	inEarlier, err := s.readEarlier(ctx, later, fromMicros)
+	followsAnother := func(o otherForm) bool { // as US-123 does, if EU-123 is absent
+		return slices.ContainsFunc(o.hashes, func(hash int64) bool { return inEarlier[hash] })
+	}
+	isCommon := map[int64]bool{}
+	for stem, all := range later {
+		isCommon[stem] = countForms(all) > minKeys // the explained ones also show how little the stem says
+		later[stem] = slices.DeleteFunc(all, followsAnother)
+	}
+	for i, v := range s.values {
+		stem := v.Hash & trail.StemMask
+		inDoubt[i] = slices.ContainsFunc(later[stem], func(o otherForm) bool { return o.mayFollow(v, isCommon[stem]) })
+	}
+	return inDoubt, err
+}
+
+// countForms returns the number of distinct values among the messages with one stem.
+func countForms(all []otherForm) int {
+	forms := map[int64]bool{}
+	for _, o := range all {
+		forms[o.hashes[0]] = true
+	}
+	return len(forms)
+}
+
+// A formSearch reads the messages of a link that resemble some absent values.
+type formSearch struct {
+	source IDSource
+	from   trail.FlowStep
+	f      *trail.FollowUp
+	hasher *trail.IDHasher
+
+	values []Absent // each has its hash
+	stems  map[int64]bool
+	ends   keyEnds
+	query  trail.IDSample // without topics
+}
+
+func newFormSearch(source IDSource, from trail.FlowStep, f *trail.FollowUp, h *trail.IDHasher, values []Absent) *formSearch {
+	s := &formSearch{source: source, from: from, f: f, hasher: h, values: slices.Clone(values), stems: map[int64]bool{}, ends: keyEnds{}}
 	// The store must not receive the keyed hash of a key, so it cannot select the forms if business IDs are involved.
-	q := trail.IDSample{FromMicros: math.MaxInt64, ToMicros: cmp.Or(f.UntilMicros, math.MaxInt64), All: f.ByID(), Brief: true}
-	values, stems, ends := slices.Clone(values), map[int64]bool{}, keyEnds{}
-	for i := range values {
-		v := &values[i]
+	s.query = trail.IDSample{FromMicros: math.MaxInt64, ToMicros: cmp.Or(f.UntilMicros, math.MaxInt64), All: f.ByID(), Brief: true}
+	for i := range s.values {
+		v := &s.values[i]
 		if v.Key != "" {
-			v.Hash, q.FormsOf = h.Hash(v.Key), append(q.FormsOf, v.Key)
-			ends.add(v)
+			v.Hash = h.Hash(v.Key)
+			s.query.FormsOf = append(s.query.FormsOf, v.Key)
+			s.ends.add(v)
 		}
-		stems[v.Hash&trail.StemMask], q.FromMicros = true, min(q.FromMicros, v.StoredMicros-trail.FollowUpLead.Microseconds())
+		s.stems[v.Hash&trail.StemMask] = true
+		s.query.FromMicros = min(s.query.FromMicros, v.StoredMicros-trail.FollowUpLead.Microseconds())
 	}
-	read := func(topics []string, visit func(*trail.Message) error) error {
-		q.OneIn = map[string]uint64{}
-		for _, topic := range topics {
-			q.OneIn[topic] = 1
+	return s
+}
+
+func (s *formSearch) read(ctx context.Context, steps []trail.FlowStep, fromMicros int64, visit func(*trail.Message) error) error {
+	q := s.query
+	q.FromMicros = fromMicros
+	q.OneIn = map[string]uint64{}
+	for _, step := range steps {
+		q.OneIn[step.Topic] = 1
+	}
+	return s.source.SampleIDs(ctx, q, func(m *trail.Message) error {
+		if !s.f.ByID() { // the link follows only keys, and FollowUp.Carried would count the business IDs too
+			m.IDs = trail.IDSet{}
 		}
-		return source.SampleIDs(ctx, q, func(m *trail.Message) error {
-			if !f.ByID() {
-				m.IDs = trail.IDSet{}
-			}
-			return visit(m)
-		})
-	}
-	topics, later, size := topicsOf(from, &f), map[int64][]otherForm{}, 0
-	err := read(topics[1:], func(m *trail.Message) error {
-		if f.IsNext(m) {
-			size += addOtherForms(later, stems, m, &f, h) + ends.addForms(later, m, &f, h)
+		return visit(m)
+	})
+}
+
+// readLater returns the later steps' messages that resemble an absent value, by that value's stem.
+func (s *formSearch) readLater(ctx context.Context) (map[int64][]otherForm, error) {
+	later, size := map[int64][]otherForm{}, 0
+	err := s.read(ctx, s.f.In, s.query.FromMicros, func(m *trail.Message) error {
+		if s.f.IsNext(m) {
+			size += addOtherForms(later, s.stems, m, s.f, s.hasher)
+			size += s.ends.addForms(later, m, s.f, s.hasher)
 		}
 		if size > maxOtherForms {
 			return errTooManyLookalikes
 		}
 		return nil
 	})
-	if err != nil || len(later) == 0 {
-		return inDoubt, err
-	}
-	earlier := map[int64]bool{} // whether the earlier step has each value that was found
+	return later, err
+}
+
+// readEarlier reports for each value in later whether the earlier step has had it since fromMicros.
+func (s *formSearch) readEarlier(ctx context.Context, later map[int64][]otherForm, fromMicros int64) (map[int64]bool, error) {
+	found := map[int64]bool{} // limited to the values in later, because the query may select every message
 	for _, all := range later {
 		for _, o := range all {
 			for _, hash := range o.hashes {
-				earlier[hash] = false
+				found[hash] = false
 			}
 		}
 	}
-	q.FromMicros = min(q.FromMicros, fromMicros-trail.FollowUpLead.Microseconds())
-	err = read(topics[:1], func(m *trail.Message) error {
-		if !from.Has(m) || f.IsNext(m) {
+	var asStored trail.FollowUp // without fields or changes, it carries every key and ID of a message as it is
+	start := min(s.query.FromMicros, fromMicros-trail.FollowUpLead.Microseconds())
+	err := s.read(ctx, []trail.FlowStep{s.from}, start, func(m *trail.Message) error {
+		if !s.from.Has(m) || s.f.IsNext(m) { // if the steps share a topic, a later message must not explain itself
 			return nil
 		}
-		for _, hash := range new(trail.FollowUp).Carried(nil, m, h) {
-			if _, isWanted := earlier[hash]; isWanted && isFollowedKind(m, hash, &f, h) {
-				earlier[hash] = true
+		for _, hash := range asStored.Carried(nil, m, s.hasher) {
+			if _, isWanted := found[hash]; isWanted && isFollowedKind(m, hash, s.f, s.hasher) {
+				found[hash] = true
 			}
 		}
 		return nil
 	})
-	isCommon := map[int64]bool{}
-	followsAnother := func(o otherForm) bool { // as US-123 does, if EU-123 is absent
-		return slices.ContainsFunc(o.hashes, func(hash int64) bool { return earlier[hash] })
-	}
-	for stem, all := range later {
-		forms := map[int64]bool{}
-		for _, o := range all {
-			forms[o.hashes[0]] = true
-		}
-		isCommon[stem], later[stem] = len(forms) > minKeys, slices.DeleteFunc(all, followsAnother)
-	}
-	for i, v := range values {
-		stem := v.Hash & trail.StemMask
-		inDoubt[i] = slices.ContainsFunc(later[stem], func(o otherForm) bool { return o.mayFollow(v, isCommon[stem]) })
-	}
-	return inDoubt, err
+	return found, err
 }
 
 // isFollowedKind reports whether an earlier step's message has a value as a key or in a followed field.
