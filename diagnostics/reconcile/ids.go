@@ -23,57 +23,78 @@ type ListMatch struct {
 
 // FatesWithIDs is like Fates for values that may be keys or business IDs. name is the field that the user has named, if any. Without
 // one, a value that is a key keeps its fate. The others are looked up in the field that has most of them, and in the fields with
-// the same subject.
-func (r *Reconciliation) FatesWithIDs(ctx context.Context, ids trail.IDLookups, values []string, name string) (fates []Fate, match ListMatch, err error) {
+// the same subject. trail.AnyField is the same as no name. The values must be distinct.
+func (r *Reconciliation) FatesWithIDs(ctx context.Context, ids trail.IDLookups, values []string, name string) ([]Fate, ListMatch, error) {
+	if name != "" && name != trail.AnyField {
+		return r.fatesByID(ctx, ids, values, name, 0)
+	}
+	fates, err := r.Fates(ctx, values)
+	if err != nil {
+		return nil, ListMatch{}, err
+	}
 	var missing []string
-	if name == "" || name == trail.AnyField {
-		if fates, err = r.Fates(ctx, values); err != nil {
-			return nil, match, err
+	var indexes []int // of missing in values
+	for i := range fates {
+		if !fates[i].hasMessage() {
+			missing = append(missing, values[i])
+			indexes = append(indexes, i)
 		}
-		for i := range fates {
-			if fates[i].ID == "" && fates[i].Messages == 0 {
-				missing = append(missing, values[i])
-			}
-		}
-		name = ""
-	} else {
-		fates, missing = make([]Fate, len(values)), values
 	}
-	if len(missing) == 0 {
-		return fates, match, nil
-	}
-	tallies, err := r.tallyFields(ctx, ids, missing)
+	byID, match, err := r.fatesByID(ctx, ids, missing, "", len(values)-len(missing))
 	if err != nil {
 		return nil, match, err
 	}
-	byKey := len(values) - len(missing)
-	match = chooseFields(tallies, name, byKey)
-	byID, err := r.fatesOf(ctx, missing, func(q trail.LedgerQuery, visit func(string, *trail.Message) error) error {
-		if len(match.Fields) == 0 || tallies[match.Fields[0]] == nil {
+	for k, i := range indexes {
+		fates[i] = byID[k]
+	}
+	return fates, match, nil
+}
+
+// hasMessage reports whether any message has the value. One that is scheduled, uncommitted or of another period has an ID, but
+// is not counted.
+func (f *Fate) hasMessage() bool { return f.ID != "" || f.Messages > 0 }
+
+// fatesByID returns the fate of each value as a business ID, in the same order. byKey is the number of the list's other values,
+// which are keys.
+func (r *Reconciliation) fatesByID(ctx context.Context, ids trail.IDLookups, values []string, name string, byKey int) ([]Fate, ListMatch, error) {
+	if len(values) == 0 {
+		return []Fate{}, ListMatch{}, nil
+	}
+	tallies, err := r.tallyFields(ctx, ids, values)
+	if err != nil {
+		return nil, ListMatch{}, err
+	}
+	match := chooseFields(tallies, name, byKey)
+	hasMatches := len(match.Fields) > 0 && tallies[match.Fields[0]] != nil // a named field is listed even if it has no value
+	fates, err := r.fatesOf(ctx, values, func(q trail.LedgerQuery, visit func(string, *trail.Message) error) error {
+		if !hasMatches { // fatesOf is still needed, because it decides whether an absence is certain
 			return nil
 		}
-		return ids.WithIDs(ctx, q, missing, func(value, field string, m *trail.Message) error {
-			if field != match.fieldIn(&m.IDs) || match.onlyKeyless && len(m.Keys) > 0 {
+		return ids.WithIDs(ctx, q, values, func(value, field string, m *trail.Message) error {
+			if !match.accepts(m, field) {
 				return nil
 			}
 			return visit(value, m)
 		})
 	})
-	if err == nil && name != "" {
-		byKey, err = r.doubtKeys(ctx, byID)
-	}
-	if err == nil {
-		err = r.doubtAbsence(ctx, ids, byID, &match, byKey > 0)
-	}
 	if err != nil {
 		return nil, match, err
 	}
-	for i := range values { // missing has the order of values
-		if len(byID) > 0 && byID[0].Key == values[i] {
-			fates[i], byID = byID[0], byID[1:]
+	if name != "" { // the values have not been tried as keys yet
+		if byKey, err = r.doubtKeys(ctx, fates); err != nil {
+			return nil, match, err
 		}
 	}
+	if err := r.doubtAbsence(ctx, ids, fates, &match, byKey > 0); err != nil {
+		return nil, match, err
+	}
 	return fates, match, nil
+}
+
+// accepts reports whether a value in a field of a message counts as a match.
+func (match *ListMatch) accepts(m *trail.Message, field string) bool {
+	onlyItsKeysCount := match.onlyKeyless && len(m.Keys) > 0
+	return field == match.fieldIn(&m.IDs) && !onlyItsKeysCount
 }
 
 // fieldIn returns the best of the matched fields that a message has, or "". Only that one counts, because orderId and orderSn in
@@ -202,7 +223,7 @@ func (match *ListMatch) doubt(shapes []trail.IDShape, hasKeys bool) (reason stri
 func (r *Reconciliation) doubtKeys(ctx context.Context, fates []Fate) (n int, err error) {
 	missing := map[string]*Fate{}
 	for i := range fates {
-		if f := &fates[i]; f.ID == "" && f.Messages == 0 {
+		if f := &fates[i]; !f.hasMessage() {
 			missing[f.Key] = f
 		}
 	}
