@@ -48,10 +48,10 @@ func (g *Guard) Pull(s *Session, p Pull, facts func() Facts) Verdict {
 	defer g.mu.Unlock()
 	c := s.cursor(g, p.Key)
 	seeks := s.queriesOf(p.Key).seeks
-	if routine := c.continues(p.Offset) && c.client == p.ClientID && c.queried != p.Offset && c.seeksDecided == seeks; !routine {
+	if !c.isRoutine(p, seeks) {
 		a, inDoubt := g.newArrival(s, c, p, seeks, facts())
 		switch {
-		case !inDoubt:
+		case !inDoubt: // no fork matters to this consumer any more
 			g.removeLeftovers(c.queue, func(*leftover) bool { return true })
 		case a.seek == seekInDoubt && a.MayWait && c.seeksAwaited != seeks: // a successful seek's own pull will overlap this one
 			c.seeksAwaited = seeks
@@ -64,11 +64,26 @@ func (g *Guard) Pull(s *Session, p Pull, facts func() Facts) Verdict {
 			c.seeksDecided = seeks
 			return a.moveBack()
 		}
-		c.next, c.client, c.seeksDecided = p.Offset, p.ClientID, seeks
-		c.asked, c.queried, c.skippedFrom, c.waitingSince = false, none, none, time.Time{}
+		c.startAt(p, seeks)
 	}
 	c.reading, c.from = true, p.Offset
 	return Verdict{}
+}
+
+// isRoutine reports whether the last decision also covers a pull. A new client ID, a start from the group's offset and a seek each
+// need a new decision, even if the offset happens to be the expected one.
+func (c *cursor) isRoutine(p Pull, seeks int) bool {
+	return c.continues(p.Offset) && c.client == p.ClientID && c.queried != p.Offset && c.seeksDecided == seeks
+}
+
+// startAt records that a pull was accepted, and forgets the queries and the wait that led to it.
+func (c *cursor) startAt(p Pull, seeks int) {
+	c.next = p.Offset
+	c.client = p.ClientID
+	c.seeksDecided = seeks
+	c.asked, c.queried = false, none
+	c.skippedFrom = none
+	c.waitingSince = time.Time{}
 }
 
 // An arrival is a pull that needs a decision.
@@ -98,43 +113,60 @@ const (
 
 func (a *arrival) seekState(seeks int) seekState {
 	c := a.c
-	continues := c.reading && a.Offset == c.next || !c.reading && c.moved != nil && a.Offset == c.resumed
+	readsOn := c.reading && a.Offset == c.next
+	resumesAfterMove := !c.reading && c.moved != nil && a.Offset == c.resumed
+	// After it has queried the group's offset, the library starts there. Without one, it starts at 0 or at an offset that it
+	// has looked up, such as the queue's end.
 	starts := c.asked && (a.Offset == c.queried || a.Offset == 0 || a.s.wasReturned(a.Request))
 	switch {
 	case !a.Lite || !a.chooses || c.seeksDecided == seeks:
 		return noSeek
-	case (continues || starts) && !a.Overlaps:
+	case (readsOn || resumesAfterMove || starts) && !a.Overlaps:
 		return seekInDoubt
 	}
 	return seekDone
 }
 
+// newArrival classifies a pull. inDoubt reports whether any fork can affect its offset.
 func (g *Guard) newArrival(s *Session, c *cursor, p Pull, seeks int, f Facts) (a arrival, inDoubt bool) {
 	a = arrival{Pull: p, g: g, s: s, c: c}
-	a.manual = !p.Lite && (f.Pulls || p.Subscribes && !p.Commits && !f.Pushes)
+	looksManual := p.Subscribes && !p.Commits && !f.Pushes // before a heartbeat has shown the group's kind
+	a.manual = !p.Lite && (f.Pulls || looksManual)
 	f.Pulls = f.Pulls || p.Lite
-	// If the group commits, a manual consumer's first offset probably comes from its own memory, like any other consumer's. A
-	// group that has started in this log, but has committed none of its messages, keeps its offsets elsewhere.
-	latest, _ := f.doubt(max(0, len(f.Points)-1))
-	keepsOwnOffsets := f.Committed < 0 || f.Committed <= latest.fork && g.known.Has(Hash(f.Points, p.Key, application))
-	jumps := a.manual && (keepsOwnOffsets || c.reading)
-	hasSought := (a.manual || p.Lite) && seeks > 0
-	a.chooses = (jumps || hasSought) && !f.Broadcasts
+	a.chooses = a.isChosen(f, seeks)
 	a.seek = a.seekState(seeks)
 	if c.skippedFrom != none { // it has just committed an offset that may be old too, so ignore that
 		f.Committed = min(f.Committed, c.skippedFrom)
 	}
-	// A consumer that was known before the latest forks need not go back to the earlier ones.
-	passed := max(0, len(f.Points)-1)
-	for passed > 0 && !a.knownAt(f.Points[:passed]) {
-		passed--
-	}
-	a.doubt, inDoubt = f.doubt(passed)
+	a.doubt, inDoubt = f.doubt(a.passedPoints(f.Points))
 	a.progresses = c.commit > c.resumed && c.commit == f.Committed
 	if a.Lite && a.chooses && g.known.Has(Hash(nil, p.Key, lateStart)) {
+		// The group's offset comes from the library's automatic commit of a late start, and not from handled messages. It must
+		// not make the application's old offset look safe.
 		a.Committed = min(a.Committed, a.fork)
 	}
 	return a, inDoubt
+}
+
+// isChosen reports whether the application has chosen the pull's offset, rather than its client library.
+func (a *arrival) isChosen(f Facts, seeks int) bool {
+	// If the group commits, a manual consumer's first offset probably comes from its own memory, like any other consumer's. A
+	// group that has started in this log, but has committed none of its messages, keeps its offsets elsewhere.
+	latest, _ := f.doubt(max(0, len(f.Points)-1))
+	keepsOwnOffsets := f.Committed < 0 || f.Committed <= latest.fork && a.g.known.Has(Hash(f.Points, a.Key, application))
+	jumps := a.manual && (keepsOwnOffsets || a.c.reading)
+	hasSought := (a.manual || a.Lite) && seeks > 0
+	return (jumps || hasSought) && !f.Broadcasts // each broadcasting consumer has its own offsets, so its group cannot identify it
+}
+
+// passedPoints returns the number of forks after which the consumer is known to have started. It need not go back to those. The
+// latest fork never counts, because isTrusted decides about that one.
+func (a *arrival) passedPoints(points []Point) int {
+	passed := max(0, len(points)-1)
+	for passed > 0 && !a.knownAt(points[:passed]) {
+		passed--
+	}
+	return passed
 }
 
 // knownAt reports whether the consumer has started in the log that had these points.
@@ -149,6 +181,7 @@ func (a *arrival) groupIsKnown() bool { return a.g.known.Has(Hash(a.Points, a.Ke
 
 func (a *arrival) isSafe() bool { return a.isFromThisLog() || a.Offset <= a.safe() }
 
+// isFromThisLog reports whether this leader has given the pull's offset to the connection, in a response to a pull or a query.
 func (a *arrival) isFromThisLog() bool {
 	fromLibrary := a.c.continues(a.Offset) || a.Offset == a.c.queried
 	switch {
@@ -188,21 +221,29 @@ func (a *arrival) isTrusted() bool {
 func (a *arrival) showsOwnOffset() bool {
 	first, _, _ := a.Queue.Bounds()
 	switch c := a.c; {
-	case c.moved != nil:
+	case c.moved != nil: // the pull that was moved has shown it, unless that one may have been the library's
 		return !c.movedInDoubt || a.seek == seekDone
-	case c.asked, c.reading && a.Offset == c.next:
+	case c.asked, c.reading && a.Offset == c.next: // the library would send this pull too, but would not overlap its own
 		return a.seek == seekDone && a.Overlaps
 	}
+	// No query has supplied this offset. The queue's first one may be a default, and a known consumer may only have reconnected.
 	return a.chooses || a.Offset != first && !a.knownAt(a.Points)
 }
 
 // admit records that the consumer has started in this log.
 func (a *arrival) admit() {
+	showsOwnOffset := a.showsOwnOffset() // it depends on the records that change below
+	a.updateLeftovers()
+	a.recordStart(showsOwnOffset)
+}
+
+// updateLeftovers records which offsets of the other log an admitted consumer can still present.
+func (a *arrival) updateLeftovers() {
 	g, c := a.g, a.c
-	showsOwnOffset := a.showsOwnOffset()
 	switch {
 	case a.Offset == c.queried:
-		// A lite pull consumer keeps its old buffer, and its application can query the group's offset at any time.
+		// A consumer that starts from the group's offset has an empty buffer, so its commits are its own even within a leftover.
+		// But a lite pull consumer keeps its old buffer, and its application can query the group's offset at any time.
 		isOwn := func(l *leftover) bool { return l == c.moved || a.ClientID != "" && l.Client == hashOf(a.ClientID) }
 		c.fresh = !a.Lite || !g.leftovers.any(c.queue, isOwn)
 		if !a.Pulls { // a pull consumer's leftovers also protect its next seek
@@ -213,8 +254,14 @@ func (a *arrival) admit() {
 	case !c.reading && c.moved == nil && c.commit > max(a.Offset, a.safe()): // it still commits offsets of the other log
 		g.addLeftover(c, a.ClientID, c.commit, c.commit)
 	}
+}
+
+// recordStart adds the consumer and its group to the Known.
+func (a *arrival) recordStart(showsOwnOffset bool) {
+	g, c := a.g, a.c
 	g.addKnown(Hash(a.Points, a.Key, anyConsumer))
-	if a.Lite && c.asked && c.queried == none && a.Offset > a.fork {
+	groupHadNoOffset := c.asked && c.queried == none
+	if a.Lite && groupHadNoOffset && a.Offset > a.fork {
 		g.addKnown(Hash(nil, a.Key, lateStart))
 	}
 	if showsOwnOffset {
@@ -242,6 +289,7 @@ func (a *arrival) shouldWait() bool {
 	return needsHeartbeat && waited < HeartbeatWait || needsCommit && waited < CommitWait
 }
 
+// moveBack sends the consumer to a safe offset, and records the old offsets that it may still commit.
 func (a *arrival) moveBack() Verdict {
 	c := a.c
 	if !a.Broadcasts {
@@ -252,8 +300,10 @@ func (a *arrival) moveBack() Verdict {
 		a.g.addLeftover(c, a.ClientID, from, max(c.commit, a.Offset))
 	}
 	first, _, _ := a.Queue.Bounds()
-	queriesNext := a.Commits && a.Committed < 0
-	v := Verdict{Action: Move, Resume: a.resume(a.Pull, a.chooses, first), StoreResume: queriesNext || c.skippedFrom != none}
+	// A moved push consumer starts over from the group's offset. Without one, it might start at the queue's end.
+	needsGroupOffset := a.Commits && a.Committed < 0
+	undoesSkip := c.skippedFrom != none // its own commit has put the group's offset beyond the safe one
+	v := Verdict{Action: Move, Resume: a.resume(a.Pull, a.chooses, first), StoreResume: needsGroupOffset || undoesSkip}
 	c.reading, c.fresh, c.asked, c.rejoined = false, false, false, false
 	c.queried, c.skippedFrom = none, none
 	c.resumed = v.Resume
