@@ -29,7 +29,8 @@ var (
 )
 
 func TestEveryCIRunHasTheGuards(t *testing.T) {
-	read(t, "Makefile") // makes it an input of Go's test cache
+	read(t, "Makefile") // makes these two files inputs of Go's test cache
+	read(t, "test/scripts/packages.sh")
 	if ci := words(read(t, ".ci/run")); !slices.Contains(ci, "test") || !slices.Contains(ci, "test-integration") {
 		t.Error(".ci/run must run the tiers test and test-integration")
 	}

@@ -9,7 +9,7 @@ commit=$(awk -F ' *[|] *' -v version="$1" '
   $2 ~ /^[0-9]+[.][0-9]+[.][0-9]+$/ && $3 ~ /^[0-9a-f]+$/ && ($2 == version || version == "last") { commit = $3 }
   END { print commit }' docs/formats.md)
 commit=$(git rev-parse --quiet --verify "${commit:-$1}^{commit}") || {
-  echo "this clone lacks the commit of $1; if it is shallow, run \`git fetch --unshallow\`" >&2
+  echo "this clone lacks the commit of release \"$1\"; if it is shallow, run \`git fetch --unshallow\`" >&2
   exit 1
 }
 cache=${CONTRAIL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/contrail}/releases
