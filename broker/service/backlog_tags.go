@@ -32,18 +32,24 @@ func (s *Inspect) backlogFilter(g *inspect.Group, config *catalog.Group, k offse
 	}
 	filters := declaredFilters(s.store, g, config, k.Topic)
 	last, pulled := s.store.LastPulls.Get(k)
-	if pulled {
-		if len(filters) == 0 && !last.HasSteadyTags() { // two consumers may be taking turns
-			return nil
-		}
+	switch {
+	case !g.Online && (!pulled || last.Term != s.store.Shard.Term()):
+		// Under another leader, the group may have changed its subscription.
+		filters = append(filters, s.notedFilter(g, k.Topic))
+	case pulled && len(filters) == 0:
+		filters = append(filters, steadyFilter(&last))
+	case pulled:
 		filters = append(filters, last.LatestFilter)
 	}
-	// Under another leader, a group that is now offline may have changed its subscription.
-	isCurrent := g.Online || pulled && last.Term == s.store.Shard.Term()
-	if !isCurrent {
+	return agreedTags(filters)
+}
+
+// steadyFilter returns the filter of a queue's last pull, or nil if two consumers with different tags may be taking turns.
+func steadyFilter(last *core.LastPull) *core.Filter {
+	if !last.HasSteadyTags() {
 		return nil
 	}
-	return agreedTags(filters)
+	return last.LatestFilter
 }
 
 // declaredFilters returns the filters that a group's consumers and its settings have for a topic. An invalid one is nil.

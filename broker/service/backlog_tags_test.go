@@ -1,10 +1,12 @@
 package service
 
 import (
+	"errors"
 	"math/rand/v2"
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/group"
@@ -176,5 +178,37 @@ func TestBacklogOfAnOfflineGroupFollowsItsNewTags(t *testing.T) {
 		if q := firstQueue(s); q.Lag != step.lag {
 			t.Errorf("after %v: the backlog is %d, want %d", step.after, q.Lag, step.lag)
 		}
+	}
+}
+
+func TestTagsOfAnOfflineGroupSurviveARestart(t *testing.T) {
+	fs := vfs.NewMem()
+	s := open(t, fs, "log")
+	members := group.New()
+	s.SetMembership(members)
+	sendTagged(t, s, 1000, everyHundredth)
+	leave := subscribe(members, "c1", "TAG", "refunded")
+	pullOnce(s, &PullRequest{Client: core.NewClient(addr, "remoting"), Group: "g", Topic: "orders",
+		SysFlag: PullSubscription, Subscription: "refunded"}).Release()
+	commit(t, s, "g", 100)
+	leave()
+	backlog(t, s)
+	s.Inspect.noteTags()
+	noted := time.Now().UnixMilli()
+
+	s = reopened(t, s, fs)
+	if n, _ := backlog(t, s); n != 9 {
+		t.Errorf("the backlog after a restart is %d, want 9", n)
+	}
+	// Another consumer has read on, with tags that this leader does not know.
+	testenv.Await(t, "the next millisecond", func() error {
+		if time.Now().UnixMilli() <= noted+1 {
+			return errors.New("not yet")
+		}
+		return nil
+	})
+	commit(t, s, "g", 200)
+	if n, _ := backlog(t, s); n != 800 {
+		t.Errorf("the backlog after a later commit is %d, want 800", n)
 	}
 }

@@ -21,6 +21,7 @@ import (
 // Inspect provides read-only views for the console and the metrics.
 type Inspect struct {
 	broadcasters notes // see broadcasters.go
+	lastTags     notes // see last_tags.go
 
 	store       *core.Store
 	offsets     *Offsets

@@ -17,6 +17,7 @@ import (
 // The internal settings that hold notes.
 const (
 	BroadcastersSetting  = shard.BroadcastersSetting
+	LastTagsSetting      = shard.LastTagsSetting
 	DeletedTopicsSetting = "deleted-topics"
 	NewTopicsSetting     = "new-topics"
 )

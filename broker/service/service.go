@@ -112,6 +112,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 	s.Lite.Start()
 	s.store.Workers.Add(1)
 	go s.Transactions.checkHalves()
+	s.store.Workers.Go(s.Inspect.keepNotingTags)
 	if s.store.Replicated() {
 		if others, ok := o.Siblings.(SiblingTopics); ok {
 			s.store.Workers.Go(func() { s.Admin.spreadLater(others) })
@@ -147,6 +148,7 @@ func newService(st *core.Store) *Service {
 	s.Admin.deleted = notes{store: st, setting: DeletedTopicsSetting}
 	s.Admin.unreached, s.Admin.spreadKick = notes{store: st, setting: NewTopicsSetting}, make(chan struct{}, 1)
 	s.Inspect.broadcasters = notes{store: st, setting: BroadcastersSetting}
+	s.Inspect.lastTags = notes{store: st, setting: LastTagsSetting}
 	s.Pop = pop.New(st, pop.Deps{
 		Group: s.Admin.createGroup, GroupQueue: s.Admin.groupQueue, Resets: s.Offsets.marked, TakeReset: s.Offsets.takeMark,
 		Resetting: s.Offsets.resetInProgress, DeadLetter: s.deadLetter, UnblockLite: func(k delivery.Key) { s.Lite.Unblock(k) },

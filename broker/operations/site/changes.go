@@ -53,7 +53,8 @@ func (r *Remnant) noteCommand(k entry.Kind, body []byte) (err error) {
 		case s.Name == "access":
 			r.noteChange("users or their permissions were changed")
 		case s.Name == shard.MemberRequestSetting, s.Name == shard.MemberJoinedSetting,
-			s.Name == service.BroadcastersSetting, s.Name == service.DeletedTopicsSetting, s.Name == service.NewTopicsSetting,
+			s.Name == service.BroadcastersSetting, s.Name == service.LastTagsSetting,
+			s.Name == service.DeletedTopicsSetting, s.Name == service.NewTopicsSetting,
 			s.Name == fork.KnownSetting, s.Name == fork.LeftoversSetting, strings.HasPrefix(s.Name, businessid.HistoryPrefix):
 			// These are the broker's own records.
 		default:

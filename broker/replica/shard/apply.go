@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"time"
@@ -229,7 +228,7 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 		s.newMetadata = true
 		err := s.catalog.PutSetting(body)
 		s.checkpoints.loadForks()
-		if bytes.HasPrefix(body, []byte(`{"name":"`+BroadcastersSetting+`"`)) {
+		if affectsBacklogs(body) {
 			s.changed.Groups.AddAll()
 		}
 		return err

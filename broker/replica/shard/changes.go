@@ -1,6 +1,10 @@
 package shard
 
-import "github.com/contrailmq/contrail/broker/base/changed"
+import (
+	"bytes"
+
+	"github.com/contrailmq/contrail/broker/base/changed"
+)
 
 // Changes names the topics and consumer groups whose state has changed, so that a reader can keep derived data current
 // without examining the others. Each set can have only one reader.
@@ -15,5 +19,14 @@ func (c *Changes) addAll() {
 	c.Groups.AddAll()
 }
 
-// BroadcastersSetting lists the consumer groups that have changed to broadcasting. Their backlogs depend on it.
-const BroadcastersSetting = "broadcasting-groups"
+// The internal settings on which the backlogs of consumer groups depend.
+const (
+	BroadcastersSetting = "broadcasting-groups" // the groups that have changed to broadcasting
+	LastTagsSetting     = "last-tags"           // the tags that offline groups have subscribed to
+)
+
+// affectsBacklogs reports whether the body of a log entry changes one of those settings.
+func affectsBacklogs(setting []byte) bool {
+	return bytes.HasPrefix(setting, []byte(`{"name":"`+BroadcastersSetting+`"`)) ||
+		bytes.HasPrefix(setting, []byte(`{"name":"`+LastTagsSetting+`"`))
+}
