@@ -4,7 +4,26 @@ import (
 	"bytes"
 	"encoding/json"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/simplifiedchinese"
 )
+
+// The Chinese endings of an ID's name, 号 and 编码, in GBK.
+var gbkNumber, gbkCode = []byte("\xba\xc5"), []byte("\xb1\xe0\xc2\xeb")
+
+// withUTF8Names returns text in UTF-8 if it is in GBK and may have a field such as 订单号, and otherwise unchanged. Other GBK
+// bodies are not worth decoding, because their IDs have names in ASCII.
+func withUTF8Names(text []byte) []byte {
+	mayHaveName := bytes.Contains(text, gbkNumber) || bytes.Contains(text, gbkCode)
+	if !mayHaveName || isUTF8(text) {
+		return text
+	}
+	decoded, err := simplifiedchinese.GB18030.NewDecoder().Bytes(text)
+	if err != nil {
+		return text
+	}
+	return decoded
+}
 
 // withoutGBKBackslashes returns text with another byte in place of each backslash that is the second half of a GBK character. Such a
 // byte would escape a closing quote, and so hide the fields after it. The result is valid until the next call.

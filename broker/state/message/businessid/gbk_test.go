@@ -39,3 +39,12 @@ func TestEscapesInOtherEncodingsAreKept(t *testing.T) {
 		}
 	}
 }
+
+// The bytes are from iconv.
+func TestChineseNamesInGBK(t *testing.T) {
+	const orderNumber, phoneNumber = "\xb6\xa9\xb5\xa5\xba\xc5", "\xca\xd6\xbb\xfa\xba\xc5"
+	body := `{"` + phoneNumber + `":"A99","` + orderNumber + `":"A17"}`
+	if r := new(Scanner).Scan(stored(body, 0), Auto); pairs(r) != "订单号=A17" || r.State != Complete {
+		t.Errorf("got %q, %s", pairs(r), r.State)
+	}
+}

@@ -119,9 +119,9 @@ func (s *Scanner) scanBody(body []byte, truncated bool) {
 		return
 	case !isText(head):
 	case text[0] == '<':
-		hasFields = s.scanXML(text)
+		hasFields = s.scanXML(withUTF8Names(text))
 	case bytes.ContainsAny(head, "{[=:"):
-		hasFields = s.scanText(s.withoutGBKBackslashes(text), truncated, 0)
+		hasFields = s.scanText(s.withoutGBKBackslashes(withUTF8Names(text)), truncated, 0)
 	}
 	isJSON := hasFields && (text[0] == '{' || text[0] == '[')
 	s.result.Irregular = s.result.Irregular || !isJSON || truncated
