@@ -29,7 +29,10 @@ func IsGBK(b []byte) bool {
 		return false
 	}
 	common, rare := CountGBK(TrimPartialGBK(b))
-	return common > 0 && 2*common >= rare && (common < minKoreanSample || !LooksKorean(b))
+	if mostlyRare := common == 0 || 2*common < rare; mostlyRare {
+		return looksTraditional(FromGBK(TrimPartialGBK(b)))
+	}
+	return common < minKoreanSample || !LooksKorean(b)
 }
 
 // MayBeGBK reports whether b can be text in GBK, although it may have only rare characters, or be plausible in UTF-8 too.

@@ -29,6 +29,8 @@ var (
 	latinRun = regexp.MustCompile(`^([\x{a0}-\x{17f}ơư]+|[\x{300}-\x{36f}]+)$`)
 	// otherRun matches a word in the everyday letters of Greek, Cyrillic, Armenian or Hebrew.
 	otherRun = regexp.MustCompile(`^«?([Ά-ώ]+|[Ѐ-џ]+|[Ա-և]+|[א-ת]+)»?$`)
+	// oddGreek matches a small letter before a capital, except in units such as μΩ. 魏巍 becomes κΡ.
+	oddGreek = regexp.MustCompile(`^[α-λν-ω][Α-Ψ]$`)
 )
 
 // Readings reports whether a text that is valid in both UTF-8 and GBK is plausible in each. At least one result is true. A few
@@ -39,6 +41,8 @@ func Readings(text string) (asUTF8, asGBK bool) {
 		switch n := utf8.RuneCountInString(run); {
 		case latinRun.MatchString(run):
 			ordinary = ordinary || inWord || n == 1
+		case oddGreek.MatchString(run) && !inWord:
+			garbled = true
 		case otherRun.MatchString(run):
 			ordinary = ordinary || inWord && n == 1 || n > 2
 		case n > 1 && !strings.ContainsAny(run, Symbols):
