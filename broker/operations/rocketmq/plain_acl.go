@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
@@ -141,6 +142,9 @@ func (c *plainContents) decode(d yamlfile.Document) error {
 	if d.Root == nil || d.Rest != nil {
 		return d.Rest
 	}
+	if err := checkKeys(d.Root); err != nil {
+		return err
+	}
 	var top map[string]yaml.Node
 	if d.Root.Decode(&top) != nil {
 		return fmt.Errorf(`line %d: the accounts must follow a line "accounts:", and no top-level key may appear twice`, d.Root.Line)
@@ -163,6 +167,18 @@ func (c *plainContents) decode(d yamlfile.Document) error {
 		return fmt.Errorf("line %d: accounts must be a list, in which each account starts with a hyphen", accounts.Line)
 	}
 	c.accounts = accounts.Content
+	return nil
+}
+
+// checkKeys rejects a key of a mapping that only looks right. YAML reads an indentation of no-break spaces as part of the key, so
+// ignoring it as unknown would drop a permission or a denial.
+func checkKeys(mapping *yaml.Node) error {
+	isHidden := func(r rune) bool { return r >= utf8.RuneSelf && (unicode.IsSpace(r) || unicode.Is(unicode.Cf, r)) }
+	for i := 0; i < len(mapping.Content); i += 2 {
+		if key := mapping.Content[i]; strings.ContainsFunc(key.Value, isHidden) {
+			return fmt.Errorf("line %d: the key has a no-break, full-width or invisible space; type the line again", key.Line)
+		}
+	}
 	return nil
 }
 
@@ -233,6 +249,7 @@ func (r PlainRules) readAccount(n *yaml.Node) (a PlainAccount, notes []string, e
 	if n.Decode(&fields) != nil {
 		return a, nil, fmt.Errorf("line %d: an account must consist of lines such as accessKey: NAME, with each key once", n.Line)
 	}
+	err = checkKeys(n)
 	var admin string
 	texts := map[string]*string{"accesskey": &a.AccessKey, "secretkey": &a.SecretKey, "whiteremoteaddress": &a.WhiteRemoteAddress,
 		"admin": &admin, "defaulttopicperm": &a.DefaultTopicPerm, "defaultgroupperm": &a.DefaultGroupPerm}

@@ -122,6 +122,21 @@ func TestDamagedAccounts(t *testing.T) {
 	}
 }
 
+func TestNoBreakSpacesAreNamed(t *testing.T) {
+	for _, line := range []string{
+		"\u00a0\u00a0defaultTopicPerm: PUB", "  \u00a0defaultTopicPerm: PUB", "  defaultTopicPerm\u00a0: PUB", "\u3000admin: true",
+		"  \u00a0topicPerms:\n  - a=DENY", "\u00a0\u00a0topicPerms: [a=DENY]",
+	} {
+		acl, err := parseOne("accounts:\n- accessKey: someone\n  secretKey: hunter2222\n" + line)
+		if err == nil {
+			err = acl.Users[0].Err
+		}
+		if !strings.Contains(fmt.Sprint(err), "line 4: the line has a no-break") {
+			t.Errorf("%q: %v", line, err)
+		}
+	}
+}
+
 func FuzzParsePlainACL(f *testing.F) {
 	f.Add("globalWhiteRemoteAddresses: [10.1.2.3-9, '2::1-f:*']\naccounts:\n- &a {accessKey: someone, secretKey: 12345678, topicPerms: [a=PUB]}\n- <<: *a")
 	f.Fuzz(func(t *testing.T, text string) {
