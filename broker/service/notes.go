@@ -29,6 +29,8 @@ const maxNotes = 1000
 type note struct {
 	AtMillis int64    `json:"at"`
 	Names    []string `json:"names,omitempty"`
+
+	Rewinds []broadcastReader `json:"rewinds,omitempty"` // only for a deleted topic
 }
 
 // notes holds notes by the name of their subject. They share one setting, because the log has no command that deletes a setting.

@@ -3,8 +3,6 @@ package service
 import (
 	"context"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -37,75 +35,103 @@ func (s *Admin) readersOf(topic string) []string {
 	return slices.DeleteFunc(slices.Compact(readers), IsSystemGroup)
 }
 
-// noteReaders stores the readers of a topic that is about to be deleted. A failure must not prevent that, as on a full disk.
+// noteReaders stores the readers of a topic that is about to be deleted.
 func (s *Admin) noteReaders(ctx context.Context, topic string) {
 	readers := s.readersOf(topic)
 	if len(readers) == 0 {
 		return
 	}
-	if err := s.deleted.put(ctx, topic, note{time.Now().UnixMilli(), readers}); err != nil && !err.NotLeader() {
+	s.putReaders(ctx, topic, note{AtMillis: time.Now().UnixMilli(), Names: readers, Rewinds: s.broadcastersOf(topic, readers, nil)})
+}
+
+// putReaders stores a topic's note. A failure must not prevent a change to the topic, as on a full disk.
+func (s *Admin) putReaders(ctx context.Context, topic string, n note) {
+	if err := s.deleted.put(ctx, topic, n); err != nil && !err.NotLeader() {
 		s.store.Opts.Log.Warn("cannot store the readers of a deleted topic; if it is created again, they may skip messages", "topic", topic, "err", err)
 	}
 }
 
+// The tags of the offset 0 in a recreated topic, before and after a consumer has pulled from there. The second one keeps a restart
+// from moving the group back again, because a consumer that broadcasts or assigns queues to itself may never commit.
+var (
+	recreatedTag = offset.ResetBy("the broker, because the topic was created again")
+	restartedTag = recreatedTag + "; a consumer has started there"
+)
+
 // resetsForRecreated returns offset resets for the groups that were reading a deleted topic with
 // the same name as t. It also rewinds the consumers of those that broadcast.
-func (s *Admin) resetsForRecreated(t *catalog.Topic) (offsets []entry.Offset) {
-	for _, group := range s.deleted.all()[t.Name].Names {
+func (s *Admin) resetsForRecreated(ctx context.Context, t *catalog.Topic) (offsets []entry.Offset) {
+	n := s.deleted.all()[t.Name]
+	var queues []int32
+	for id := range t.ReadQueues {
+		queues = append(queues, id)
+	}
+	var groups []string
+	for _, group := range n.Names {
 		g, _ := s.store.Membership().Group(group)
 		if _, exists := s.Group(group); !exists && !g.Online { // deleted since
 			continue
 		}
-		for id := range t.ReadQueues {
-			reset := entry.Offset{Group: group, Topic: t.Name, QueueID: id,
-				Client: offset.ResetBy("the broker, because the topic was created again"), AtMicros: time.Now().UnixMicro()}
-			offsets = append(offsets, reset)
-			if g.Broadcasts() {
-				s.offsets.rewinds.add(keyOf(&reset), g.ClientIDs())
-			}
+		groups = append(groups, group)
+		for _, id := range queues {
+			offsets = append(offsets, entry.Offset{Group: group, Topic: t.Name, QueueID: id, Client: recreatedTag, AtMicros: time.Now().UnixMicro()})
 		}
+	}
+	if n.Rewinds = s.broadcastersOf(t.Name, groups, queues); len(n.Rewinds) > 0 {
+		s.offsets.anyReset() // load this term's rewinds first
+		s.offsets.rewinds.add(t.Name, n.Rewinds)
+		s.putReaders(ctx, t.Name, n)
 	}
 	return offsets
 }
 
-// maxRewinds limits the size of rewinds. The set is cleared when it is full.
-const maxRewinds = 100_000
-
-// rewinds holds the broadcasting consumers that have yet to pull a queue of a recreated topic. A reset alone would reach only the
-// first consumer of a group. The zero value is ready to use.
-type rewinds struct {
-	count atomic.Int64 // len(all); lets pulls skip the lock when it is 0
-	mu    sync.Mutex
-	all   map[rewind]struct{}
+// broadcastersOf returns the broadcasting consumers of some groups that may have a position in a deleted topic, each with the
+// given queues. Those in the topic's note count even if they are offline now.
+func (s *Admin) broadcastersOf(topic string, groups []string, queues []int32) (all []broadcastReader) {
+	noted := s.deleted.all()[topic].Rewinds
+	for _, group := range groups {
+		var clients []string
+		if g, _ := s.store.Membership().Group(group); g.Broadcasts() {
+			clients = g.ClientIDs()
+		}
+		for _, r := range noted {
+			if r.Group == group {
+				clients = append(clients, r.Client)
+			}
+		}
+		for _, client := range slices.Compact(slices.Sorted(slices.Values(clients))) {
+			all = append(all, broadcastReader{group, client, queues})
+		}
+	}
+	return all
 }
 
-type rewind struct {
-	offset.Key
-	client string
+// forgetReaders reduces the note of a topic that exists again to its rewinds. If that fails, the note only resets its groups after
+// another deletion.
+func (s *Admin) forgetReaders(ctx context.Context, topic string) {
+	if len(s.deleted.all()[topic].Names) == 0 {
+		return
+	}
+	_ = s.deleted.change(ctx, func(all map[string]note) {
+		all[topic] = note{AtMillis: all[topic].AtMillis, Rewinds: all[topic].Rewinds}
+		if len(all[topic].Rewinds) == 0 {
+			delete(all, topic)
+		}
+	})
 }
 
-func (r *rewinds) add(k offset.Key, clients []string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.all == nil || len(r.all) >= maxRewinds {
-		r.all = map[rewind]struct{}{}
+// noteRestart changes the tag of a group's offset if p is the group's first pull from the start of a recreated queue.
+func (s *Offsets) noteRestart(p *pull) {
+	if p.req.Offset != 0 {
+		return
 	}
-	for _, client := range clients {
-		r.all[rewind{k, client}] = struct{}{}
+	if c, _ := s.store.Offsets.Get(p.key()); c.Client == recreatedTag && s.store.Leads() {
+		s.store.Shard.RetagOffset(p.key(), recreatedTag, restartedTag)
 	}
-	r.count.Store(int64(len(r.all)))
 }
 
-// take reports whether p is its consumer's first pull from a recreated queue.
-func (r *rewinds) take(p *pull) bool {
-	if r.count.Load() == 0 {
-		return false
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	k := rewind{p.key(), p.identity.ClientID}
-	_, isFirst := r.all[k]
-	delete(r.all, k)
-	r.count.Store(int64(len(r.all)))
-	return isFirst
+// hasRestarted reports whether a group has followed the reset of a recreated queue, but has not committed since.
+func (s *Offsets) hasRestarted(k offset.Key) bool {
+	c, _ := s.store.Offsets.Get(k)
+	return c.Client == restartedTag
 }

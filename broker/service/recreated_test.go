@@ -1,9 +1,12 @@
 package service
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/service/core"
+	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -67,4 +70,51 @@ func TestPullPastTheEnd(t *testing.T) {
 	}
 	ok(t, send(t, s, c, header("orders", "a", 0), "new"))
 	continues("a consumer of a deleted topic", PullRequest{Group: "g"}, 0)
+}
+
+// Neither kind of consumer commits. The broadcasters are offline when the topic is created again, and b stays so for a restart.
+func TestRecreatedTopicMovesAConsumerOnce(t *testing.T) {
+	for _, clients := range [][]string{{"a"}, {"a", "b"}} {
+		fs := vfs.NewMem()
+		s := open(t, fs, "log")
+		if len(clients) > 1 {
+			s.SetMembership(twoBroadcasters{})
+		}
+		expect := func(when, client string, at int64, moved bool) {
+			t.Helper()
+			r := pullAs(s, client, at)
+			defer r.Release()
+			if (r.Code == core.CodePullOffsetMoved) != moved || moved && r.NextBegin != 0 {
+				t.Errorf("%s of %v, %s: code %d, next %d", client, clients, when, r.Code, r.NextBegin)
+			}
+		}
+		sendToOrders(t, s, 5)
+		pullAs(s, "a", 5)
+		if err := s.Admin.DeleteTopic(t.Context(), "orders"); err != nil {
+			t.Fatal(err)
+		}
+		s = reopened(t, s, fs)
+		sendToOrders(t, s, 8)
+		for _, client := range clients {
+			s = reopened(t, s, fs)
+			expect("at its old offset", client, 5, true)
+			s = reopened(t, s, fs)
+			expect("after a lost response", client, 5, true)
+			expect("at the start", client, 0, false)
+			testenv.Eventually(t, "the stored progress", func() bool {
+				isPending := func(b broadcastReader) bool { return b.Client == client && slices.Contains(b.Queues, 0) }
+				c, _ := s.store.Offsets.Applied(offset.Key{Group: "g", Topic: "orders"})
+				return c.Client == restartedTag && !slices.ContainsFunc(s.Admin.deleted.all()["orders"].Rewinds, isPending)
+			})
+			for _, next := range []string{client, "started later"} {
+				s = reopened(t, s, fs)
+				expect("after a restart", next, 8, false)
+			}
+		}
+		s = reopened(t, s, fs)
+		commit(t, s, "g", 5)
+		if got := offsetOf(t, s, "g"); got != 0 {
+			t.Errorf("%v: the offset is %d after a stale commit", clients, got)
+		}
+	}
 }

@@ -33,7 +33,8 @@ import (
 //
 // The stored offset is tagged as a reset (offset.ResetBy), so the marks can be rebuilt after a
 // restart or a change of leader. If the group has not committed since the reset, a cleared mark
-// comes back, and the group receives its uncommitted messages again.
+// comes back, and the group receives its uncommitted messages again. The reset of a recreated topic
+// moves a group only once (see recreated.go).
 //
 // RocketMQ keeps the mark only in memory. Here a change of leader before the group's next pull
 // would then lose it, and a stale commit could undo a reset that had been reported as successful.
@@ -84,6 +85,7 @@ func (s *Offsets) loadResets(term uint64) {
 	}
 	r.marks, r.windows = s.store.Offsets.Resets(), map[offset.Key]window{}
 	r.countLocked()
+	s.rewinds.load()
 	r.term.Store(term)
 }
 
@@ -148,8 +150,10 @@ func (s *Offsets) moved(p *pull) (at int64, ok bool) {
 	if p.req.Follower || p.req.Peek {
 		return 0, false
 	}
-	rewinds := s.rewinds.take(p) && p.Next > 0
-	if !s.anyReset() {
+	anyReset := s.anyReset() // also loads the rewinds
+	rewinds := s.rewinds.take(p)
+	s.noteRestart(p)
+	if !anyReset {
 		return 0, rewinds
 	}
 	k, r := p.key(), &s.resets
@@ -157,7 +161,11 @@ func (s *Offsets) moved(p *pull) (at int64, ok bool) {
 	at, ok = s.markLocked(k)
 	if ok {
 		delete(r.marks, k)
-		r.windows[k] = window{at, at, p.identity.ClientID}
+		w := window{at, at, p.identity.ClientID}
+		if s.hasRestarted(k) { // the mark only had to keep stale commits out
+			w.to, ok = max(at, p.Next), false
+		}
+		r.windows[k] = w
 	} else if w, open := r.windows[k]; open && !w.contains(p.req.Offset) {
 		delete(r.windows, k)
 	}

@@ -146,6 +146,7 @@ func newService(st *core.Store) *Service {
 	s.Inspect = &Inspect{store: st, offsets: s.Offsets, started: time.Now(), stats: stats.New(time.Now())}
 	s.Admin = &Admin{store: st, offsets: s.Offsets, inspect: s.Inspect, idRules: idRules{turn: make(chan struct{}, 1)}}
 	s.Admin.deleted = notes{store: st, setting: DeletedTopicsSetting}
+	s.Offsets.rewinds.notes = &s.Admin.deleted
 	s.Admin.unreached, s.Admin.spreadKick = notes{store: st, setting: NewTopicsSetting}, make(chan struct{}, 1)
 	s.Inspect.broadcasters = notes{store: st, setting: BroadcastersSetting}
 	s.Inspect.lastTags = notes{store: st, setting: LastTagsSetting}

@@ -65,7 +65,7 @@ func (s *Admin) noteUnreached(topic string, brokers []string) {
 		_ = s.unreached.remove(ctx, topic) // otherwise the next round does it
 		return
 	}
-	if err := s.unreached.put(ctx, topic, note{time.Now().UnixMilli(), brokers}); err != nil {
+	if err := s.unreached.put(ctx, topic, note{AtMillis: time.Now().UnixMilli(), Names: brokers}); err != nil {
 		s.store.Opts.Log.Warn("a new topic may stay missing from some broker groups", "topic", topic, "brokers", brokers, "err", err)
 	}
 }

@@ -178,7 +178,7 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	}
 	var restarts []entry.Offset
 	if !ok {
-		restarts = s.resetsForRecreated(&t)
+		restarts = s.resetsForRecreated(ctx, &t)
 		s.offsets.resets.begin(restarts)
 		defer s.offsets.resets.end(restarts, false)
 	} else if err := s.offsets.storeCommits(entry.KindOffsets, s.offsets.offsetsForNewQueues(&old.Topic, &t)); err != nil {
@@ -190,7 +190,7 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	if err := s.offsets.storeResets(restarts); err != nil {
 		s.store.Opts.Log.Warn("cannot reset the offsets of a recreated topic; its consumers continue at their old offsets", "topic", t.Name, "err", err)
 	}
-	_ = s.deleted.remove(ctx, t.Name) // a note that remains only resets its groups after another deletion
+	s.forgetReaders(ctx, t.Name)
 	if !s.store.IsSystemTopic(t.Name) {
 		code, changes := journal.TopicCreated, ""
 		if ok {

@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
@@ -237,10 +238,20 @@ func (in *inbox) enqueue(add func(*inbox) error) error {
 // NoteOffset records a consumer's offset commit in memory. It is proposed shortly afterwards,
 // batched with others.
 func (s *Shard) NoteOffset(o *entry.Offset) {
-	if !s.offsets.Stage(o) {
-		return
+	if s.offsets.Stage(o) {
+		s.offsetStaged(o.Group)
 	}
-	s.changed.Groups.Add(o.Group)
+}
+
+// RetagOffset is like NoteOffset for a change of only the offset's client (see offset.Table.Retag).
+func (s *Shard) RetagOffset(k offset.Key, from, to string) {
+	if s.offsets.Retag(k, from, to) {
+		s.offsetStaged(k.Group)
+	}
+}
+
+func (s *Shard) offsetStaged(group string) {
+	s.changed.Groups.Add(group)
 	if !s.proposer.offsetsDue.Swap(true) {
 		s.inbox.notify()
 	}

@@ -146,6 +146,20 @@ func (t *Table) Stage(o *entry.Offset) bool {
 	return true
 }
 
+// Retag stages the latest commit of k again with the client to, if its client is from. It reports whether it did.
+func (t *Table) Retag(k Key, from, to string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.slots[k]
+	if s == nil || s.latest().Client != from {
+		return false
+	}
+	s.staged, s.hasStaged = s.latest(), true
+	s.staged.Client = to
+	t.queueLocked(s)
+	return true
+}
+
 // slotLocked returns the slot of k, and whether it existed. The caller must store a commit in a new one.
 func (t *Table) slotLocked(k Key) (s *slot, known bool) {
 	if s = t.slots[k]; s != nil {
