@@ -19,7 +19,7 @@ const maxChangeSummaryBytes = 256
 func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.LetterChange) (what string,
 	rejection *core.Error) {
 	var names []string
-	limit := max(message.MaxProperties-len(d.More)-1, len(d.Properties)) // a copy may be longer, but must not grow
+	limit := max(message.MaxProperties-len(d.More)-1, producerBytes(d.Properties)) // a copy may be longer, but must not grow
 	if c.NewBody {
 		switch n, limit := len(c.Body), s.store.Opts.MaxMessage; {
 		case n == 0:
@@ -78,11 +78,26 @@ func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.L
 	if len(what) > maxChangeSummaryBytes {
 		what = strings.ToValidUTF8(what[:maxChangeSummaryBytes], "") + "…"
 	}
-	if n := len(d.Properties); n > limit {
+	if n := producerBytes(d.Properties); n > limit {
 		return "", illegalChange("the properties have %d bytes, the limit is %d", n, limit)
 	}
 	d.Properties = message.AppendProperty(d.Properties, message.PropResentChange, what)
 	return what, nil
+}
+
+// producerBytes returns the size of the properties that a producer would send. Those that retries and the resend have added do
+// not count toward the limit.
+func producerBytes(run []byte) (n int) {
+	for {
+		name, _, rest, ok := message.NextProperty(run)
+		if !ok {
+			return n
+		}
+		if name := string(name); !message.Reserved[name] || name == message.PropTags || name == message.PropKeys || name == message.PropUniqKey {
+			n += len(run) - len(rest)
+		}
+		run = rest
+	}
 }
 
 func illegalChange(format string, args ...any) *core.Error {

@@ -80,6 +80,10 @@ func testResendEditedDeadLetter(t *testing.T) {
 	if err != nil || l.Letters[0].ResentBy != "li" || l.Letters[0].Change != "body, tag, keys, currency" {
 		t.Errorf("%+v %v", l, err)
 	}
+	nearlyFull := &inspect.LetterChange{Properties: map[string]string{"long": strings.Repeat("x", 32_600)}}
+	if r, err := resend(nearlyFull, true); err != nil || r.Outcome != OutcomeResent {
+		t.Errorf("properties that a send may have: %+v %v", r, err)
+	}
 	if got := awaitMessage(t, s, c, "%DLQ%g", 0); !bytes.Equal(got, letter) {
 		t.Errorf("the dead letter was modified: %q", got)
 	}

@@ -140,6 +140,10 @@ func TestDLQResendWithChanges(t *testing.T) {
 	if err := <-dead; err != nil {
 		t.Fatal(err)
 	}
+	if out, err := runCommand("dlq", "resend", "billing", "0", "--property", "long="+strings.Repeat("x", 1<<15),
+		"--broker", addr); err == nil || !strings.Contains(out, "0 of 1 resent") {
+		t.Errorf("%v\n%s", err, out)
+	}
 	file := filepath.Join(t.TempDir(), "body")
 	if err := os.WriteFile(file, []byte("\xffrepaired"), 0o600); err != nil {
 		t.Fatal(err)

@@ -36,11 +36,11 @@ func (w *client) resend(out io.Writer, group string, offsets []string, r admin.R
 	for _, n := range parsed {
 		result, err := w.resendLetter(&groups[0], group, n, r)
 		if err != nil {
-			return errors.Join(w.showResent(out, done), fmt.Errorf("offset %d: %w", n, err))
+			return errors.Join(w.showResent(out, done, len(parsed)), fmt.Errorf("offset %d: %w", n, err))
 		}
 		done = append(done, result)
 	}
-	if err := w.showResent(out, done); err != nil {
+	if err := w.showResent(out, done, len(parsed)); err != nil {
 		return err
 	}
 	for _, result := range done {
@@ -79,14 +79,14 @@ func (w *client) resendLetter(g *inspect.BrokerGroup, group string, offset int64
 	return inspect.Resent{Broker: l.Broker, Offset: l.Offset, Outcome: l.Outcome, At: l.At, Topic: l.Topic, CopyAt: l.CopyPosition}, err
 }
 
-func (w *client) showResent(out io.Writer, done []inspect.Resent) error {
+func (w *client) showResent(out io.Writer, done []inspect.Resent, requested int) error {
 	n := 0
 	for _, r := range done {
 		if r.Outcome == service.OutcomeResent {
 			n++
 		}
 	}
-	return w.Show(out, done, fmt.Sprintf("%d of %d resent", n, len(done)), func(t io.Writer) {
+	return w.Show(out, done, fmt.Sprintf("%d of %d resent", n, requested), func(t io.Writer) {
 		terminal.WriteRow(t, "OFFSET", "OUTCOME", "RESENT AT")
 		for _, r := range done {
 			terminal.WriteRow(t, strconv.FormatInt(r.Offset, 10), r.Outcome, terminal.FormatTime(r.At))
