@@ -397,6 +397,24 @@ func TestExportsAsCSV(t *testing.T) {
 	wantProblem(t, c.get(t, "/api/v1/dead-letters/billing/export?format=pdf"), 400, "pdf", "csv, json, jsonl, xlsx")
 }
 
+func TestExportsHaveUserProperties(t *testing.T) {
+	c := newConsole(t, withOperator(&fakeOperator{letters: lettersOf(2, "broker-a")}))
+	raw := newMessage("%DLQ%billing", 0, []byte("parcel"), []string{"TAGS", "paid", "shop", "A&B"})
+	message.Place(raw, 0, 1, 1001, 1_700_000_000_005)
+	c.broker.stored[1001] = raw
+	for format, parts := range map[string][]string{
+		"jsonl": {`,"properties":{"shop":"A\u0026B"}}` + "\n"},
+		"csv":   {",businessId,properties\r\n", `,"{""shop"":""A&B""}"` + "\r\n"},
+	} {
+		got := c.get(t, "/api/v1/dead-letters/billing/export?bodies=1&format="+format).Body.String()
+		for _, want := range parts {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s lacks %q: %s", format, want, got)
+			}
+		}
+	}
+}
+
 func TestExportsAsLines(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(2, "broker-a")}
 	c := newConsole(t, withOperator(o))

@@ -47,7 +47,8 @@ func exportCommand() *cobra.Command {
 			"The newest dead letters come first. If the export reaches its size limit, its last line says so and the command " +
 			"exits with an error; export the older dead letters with --to.\n\n" +
 			"Bodies are decompressed, and encoded in Base64 if they are not text. If an exported body differs from the " +
-			"original, the field bodyNote says why. The format json has the same fields as Huawei Cloud's export. In CSV, a " +
+			"original, the field bodyNote says why. User properties are exported with the bodies, in the last field, properties. " +
+			"The format json has the same fields as Huawei Cloud's export. In CSV, a " +
 			"cell that starts like a formula gets a leading apostrophe, so that spreadsheets do not run it.",
 		Example: "  contrail dlq export billing --file billing.xlsx\n  contrail dlq export billing --from 2h | jq .body",
 		RunE:    func(cmd *cobra.Command, args []string) error { return e.run(cmd, args[0]) },

@@ -43,7 +43,9 @@ func (e *Export) lines() {
 			Encoding string  `json:"bodyEncoding,omitempty"`
 			Note     string  `json:"bodyNote,omitempty"`
 			Story    any     `json:"story,omitempty"`
-		}{DeadLetter: l.DeadLetter, Story: l.lifecycle}
+
+			Properties map[string]string `json:"properties,omitempty"`
+		}{DeadLetter: l.DeadLetter, Story: l.lifecycle, Properties: userProperties(l.stored)}
 		if e.body != nil {
 			b := bodyOf(l.stored)
 			whole.Body, whole.Encoding, whole.Note = &b.text, b.encoding, b.note
@@ -151,6 +153,37 @@ func huaweiMessageOf(l *exported) huaweiMessage {
 	}
 }
 
+// userProperties returns the properties that the application gave to v, which is nil if the message is no longer stored.
+func userProperties(v message.View) map[string]string {
+	if v == nil {
+		return nil
+	}
+	all := map[string]string{}
+	for run := v.Properties(); ; {
+		name, value, rest, ok := message.NextProperty(run)
+		if !ok {
+			return all
+		}
+		run = rest
+		if !message.Reserved[string(name)] {
+			all[string(name)] = string(value)
+		}
+	}
+}
+
+// propertiesCell returns the user properties of v as a JSON object, or "" if there are none.
+func propertiesCell(v message.View) string {
+	all := userProperties(v)
+	if len(all) == 0 {
+		return ""
+	}
+	var cell strings.Builder
+	e := json.NewEncoder(&cell)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(all) // cannot fail for this type
+	return strings.TrimSuffix(cell.String(), "\n")
+}
+
 // exportedBody is a message body as it appears in an export.
 type exportedBody struct {
 	text     string
@@ -185,12 +218,12 @@ var ExportColumns = []string{"broker", "group", "offset", "topic", "originMessag
 func (e *Export) columns() []string {
 	head := append([]string{}, ExportColumns...)
 	if e.body != nil { // newer columns come last, so that the others keep their positions
-		return endRow(e, append(head, "body", "bodyEncoding", "reason", "bodyNote"), "error", "errorId", "businessId")
+		return append(endRow(e, append(head, "body", "bodyEncoding", "reason", "bodyNote"), "error", "errorId", "businessId"), "properties")
 	}
 	return endRow(e, append(head, "reason"), "error", "errorId", "businessId")
 }
 
-// endRow ends a row with the cells of the reported error, if the table has those, and with the business ID.
+// endRow extends a row with the cells of the reported error, if the table has those, and with the business ID.
 func endRow[T any](e *Export, row []T, errorText, errorID, businessID T) []T {
 	if e.errors {
 		row = append(row, errorText, errorID)
@@ -218,7 +251,8 @@ func (e *Export) csv() {
 		if call.SafeCell(b.text) != b.text {
 			b.addNote("an apostrophe was added in front of the body so that spreadsheets do not run the body as a formula")
 		}
-		return row(endRow(e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID, d.BusinessID.Or("")))
+		cells = endRow(e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID, d.BusinessID.Or(""))
+		return row(append(cells, propertiesCell(d.stored)))
 	}
 	e.end = func(text string) error {
 		if text == "" {
@@ -241,7 +275,12 @@ func (e *Export) xlsx() {
 		if !xlsx.Fits(b.text) {
 			b.addNote("truncated to fit a spreadsheet cell; export as JSON lines for the whole body")
 		}
-		return w.Row(endRow[any](e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID, d.BusinessID.Or(""))...)
+		properties := propertiesCell(d.stored)
+		if !xlsx.Fits(properties) {
+			b.addNote("the properties are truncated to fit a spreadsheet cell")
+		}
+		cells = endRow[any](e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID, d.BusinessID.Or(""))
+		return w.Row(append(cells, properties)...)
 	}
 	e.end = func(text string) error {
 		if text != "" {

@@ -76,6 +76,9 @@ func TestMasking(t *testing.T) {
 		{"topicTail", "/topics/RMQ_SYS_TRANS_HALF_TOPIC/tail", "omega-key-half"},
 		{"exportDeadLetters", letters + "/export?format=json", "omega-property"},
 		{"exportDeadLetters", letters + "/export?format=csv&bodies=1", "omega-body-0"},
+		{"exportDeadLetters", letters + "/export?format=csv&bodies=1", "omega-property"},
+		{"exportDeadLetters", letters + "/export?format=jsonl&bodies=1", "omega-property"},
+		{"exportDeadLetters", letters + "/export?format=xlsx&bodies=1", "omega-property"},
 		{"exportReview", "/review/export?format=xlsx", "omega-key-0"},
 		{"happenings", "/happenings?limit=1000", "omega-key-rejected"},
 		{"find", "/find?what=key-0", "omega-key-0"}}, teamProbes)
