@@ -25,7 +25,7 @@ const (
 )
 
 // backlogFilter returns the tag filter that applies to a group's backlog in a queue, or nil if every message counts.
-// A hidden backlog is worse than an inflated one, so all evidence must agree, and some of it must be current.
+// A hidden backlog is worse than an inflated one, so all evidence must agree, and none of it may be outdated.
 func (s *Inspect) backlogFilter(g *inspect.Group, config *catalog.Group, k offset.Key) *core.Filter {
 	if _, isRetryTopic := message.OwnerOf(k.Topic); isRetryTopic {
 		return nil

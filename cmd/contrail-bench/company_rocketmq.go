@@ -81,7 +81,7 @@ func (r *rocketmqCompany) startBroker(group string, id int, nameServers []string
 	if err != nil {
 		return "", err
 	}
-	// The heap starts small, so that the memory figure shows what the broker needs rather than what it was given.
+	// The heap starts small, so that the memory figure reflects the broker's needs instead of the heap's limit.
 	return r.startServer(name, "broker.BrokerStartup", "-Xmx2g", "brokerName="+group, "brokerId="+strconv.Itoa(id),
 		"brokerRole="+role, "brokerIP1=127.0.0.1", "brokerIP2=127.0.0.1", "haListenPort="+portOf(replication),
 		"namesrvAddr="+strings.Join(nameServers, ";"), "storePathRootDir="+filepath.Join(r.dir, name), "diskMaxUsedSpaceRatio=95")

@@ -39,7 +39,7 @@ type awsIdentity struct {
 	warning      sync.Once
 }
 
-// lookUp reads the environment and the AWS CLI's files anew, and returns the credentials that they lead to.
+// lookUp rereads the environment and the AWS CLI's files, and returns the credentials that they lead to.
 func (a *awsIdentity) lookUp(ctx context.Context) (aws.Credentials, error) {
 	// Keys in the environment work even if a profile or an unrelated variable is invalid.
 	if env, _ := config.NewEnvConfig(); env.Credentials.HasKeys() {
@@ -183,7 +183,7 @@ func (a *awsIdentity) serviceOptions(profile awsProfile) []sdkOption {
 	return options
 }
 
-// atConfiguredEndpoint returns a client of the token service that honours AWS_ENDPOINT_URL. The SDK reads that variable
+// atConfiguredEndpoint returns a client of the token service that honors AWS_ENDPOINT_URL. The SDK reads that variable
 // only after it has made its client, and so would send a token that is meant for a private store to Amazon.
 func atConfiguredEndpoint(tokens *sts.Client) *sts.Client {
 	options := tokens.Options()

@@ -10,7 +10,7 @@ import (
 
 const defaultProfile = "default"
 
-// awsProfile is what a profile in the AWS CLI's files declares. The SDK's reader is of no use for this, because it
+// awsProfile holds the settings of a profile in the AWS CLI's files. The SDK's reader is of no use for this, because it
 // drops the settings that it overrules, and returns nothing for a profile that it rejects.
 type awsProfile struct {
 	name     string
