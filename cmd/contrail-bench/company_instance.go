@@ -194,12 +194,20 @@ func (in *instance) send(t *companyTopic, n int) {
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
 	began := time.Now()
-	code, err := in.anyLeader().call(ctx, wire.SendMessageV2, fields, bodyOf(300+rand.IntN(400)))
+	code, err := in.anyLeader().call(ctx, wire.SendMessageV2, fields, companyBody())
 	if err != nil || code != 0 {
 		in.failed.Add(1)
 		return
 	}
 	in.countSend(time.Since(began))
+}
+
+// companyBody returns a JSON order of 300 to 700 bytes, with two business IDs for the trail to index.
+func companyBody() []byte {
+	body := fmt.Appendf(nil, `{"orderSn":"SO%016d","userId":%d,"note":"`, rand.Int64N(1e16), 1+rand.IntN(1e6))
+	const end = `"}`
+	body = append(body, bodyOf(300+rand.IntN(400)-len(body)-len(end))...)
+	return append(body, end...)
 }
 
 // stop commits the offsets, leaves the groups and disconnects.

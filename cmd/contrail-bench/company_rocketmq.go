@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -81,9 +82,12 @@ func (r *rocketmqCompany) startBroker(group string, id int, nameServers []string
 	if err != nil {
 		return "", err
 	}
+	// A SYNC_MASTER waits for its slave only if inSyncReplicas counts that slave.
+	replicas := strconv.Itoa(rocketmqReplicas)
 	// The heap starts small, so that the memory figure reflects the broker's needs instead of the heap's limit.
 	return r.startServer(name, "broker.BrokerStartup", "-Xmx2g", "brokerName="+group, "brokerId="+strconv.Itoa(id),
-		"brokerRole="+role, "brokerIP1=127.0.0.1", "brokerIP2=127.0.0.1", "haListenPort="+portOf(replication),
+		"brokerRole="+role, "totalReplicas="+replicas, "inSyncReplicas="+replicas,
+		"brokerIP1=127.0.0.1", "brokerIP2=127.0.0.1", "haListenPort="+portOf(replication),
 		"namesrvAddr="+strings.Join(nameServers, ";"), "storePathRootDir="+filepath.Join(r.dir, name), "diskMaxUsedSpaceRatio=95")
 }
 
@@ -117,11 +121,16 @@ func portOf(addr string) string {
 	return port
 }
 
-// defineOnMasters creates the plan's topics and groups. The slaves copy them from there.
+// defineOnMasters creates the plan's topics and groups, which the slaves copy, and waits until the masters accept sends.
 func defineOnMasters(ctx context.Context, brokers [][]string, plan *companyPlan) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for _, addrs := range brokers {
-		g.Go(func() error { return define(ctx, addrs[0], plan) })
+		g.Go(func() error {
+			if err := define(ctx, addrs[0], plan); err != nil {
+				return err
+			}
+			return awaitSlave(ctx, addrs[0], plan.topics[0].name)
+		})
 	}
 	return g.Wait()
 }
@@ -147,4 +156,26 @@ func define(ctx context.Context, master string, plan *companyPlan) error {
 		}
 	}
 	return nil
+}
+
+// awaitSlave waits until a master's slave confirms a message. A slave connects up to a minute after its start.
+func awaitSlave(ctx context.Context, master, topic string) error {
+	client := rpc.Client{Addr: master, Timeout: stallTimeout}
+	defer client.Close()
+	fields := []rpc.Field{
+		{Name: "a", Value: "PID_bench"}, {Name: "b", Value: topic}, {Name: "c", Value: "TBW102"}, {Name: "d", Value: "4"},
+		{Name: "e", Value: "0"}, {Name: "f", Value: "0"}, {Name: "g", Value: "0"}, {Name: "h", Value: "0"},
+	}
+	for deadline := time.Now().Add(2 * time.Minute); ; {
+		f, err := client.Do(wire.SendMessageV2, fields, []byte("probe"))
+		if err != nil || f.Code == 0 {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("the slave of %s confirms no message: code %d %s", master, f.Code, f.Remark)
+		}
+		if err := sleep(ctx, time.Second); err != nil {
+			return err
+		}
+	}
 }

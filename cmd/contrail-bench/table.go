@@ -325,7 +325,10 @@ func (s *tableRun) measure(ctx context.Context, r *tableRow) error {
 	defer d.close()
 	topic := fmt.Sprintf("bench_%d_%d", os.Getpid(), time.Now().UnixMilli())
 	// A peer keeps running between the runs, so its JVM needs the long warm-up only once for each workload.
-	warm := warmUp{period: s.warm, untilStable: r.system.jvm && len(r.runs) == 0}
+	warm := warmUp{period: s.warm}
+	if r.system.jvm && len(r.runs) == 0 {
+		warm = warmUp{period: max(s.warm, minJVMPeriod), untilStable: true}
+	}
 	m, err := d.measure(ctx, topic, r.workload, warm, s.duration, s.touchGiB<<30)
 	if err != nil {
 		return err

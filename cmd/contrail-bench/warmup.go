@@ -19,6 +19,9 @@ const (
 	stableWithin  = 0.05
 
 	maxWarmUpPeriods = 20
+
+	// minJVMPeriod is the shortest period of a JVM's first warm-up. Shorter ones are so noisy that it would end too early.
+	minJVMPeriod = 15 * time.Second
 )
 
 // warmUp runs the warm-up, and returns the CPU time per message of each of its periods.
