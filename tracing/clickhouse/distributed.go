@@ -159,9 +159,12 @@ var errShardDown = errors.New("a ClickHouse shard is unreachable or behind")
 
 // asShardDown converts the errors for an unavailable shard to errShardDown. It returns other errors unchanged.
 func (s *Store) asShardDown(err error) error {
-	diedInQuery := s.o.sharded() && (lostOtherServer(err) || isCutOff(err))
-	if diedInQuery || hasCode(err, codeNoReplica, codeReplicasStale) {
+	if hasCode(err, codeNoReplica, codeReplicasStale) {
 		return errShardDown
+	}
+	if diedInQuery := s.o.sharded() && (lostOtherServer(err) || isCutOff(err)); diedInQuery {
+		// The shard's death is inferred, so keep the evidence, which may also name the server.
+		return fmt.Errorf("%w: %v", errShardDown, err)
 	}
 	return err
 }
