@@ -223,7 +223,7 @@ func (n *node) startRemoting(b *groups.Replica) error {
 	reg.Refresh()                 // a new leader may have created the system topics since the first registration
 	first := b == n.groups.Meta() // record start and stop once per node, not once per broker group
 	if first {
-		b.Record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", release.Version, trail.DetailJournal,
+		b.Record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", release.Full(), trail.DetailJournal,
 			starts.JournalState(&n.groups, n.hadLog)))
 	}
 	b.Stops.Add(func(context.Context) error {

@@ -209,7 +209,7 @@ func (n *node) startServing(ctx context.Context) error {
 	if err := n.startTrail(ctx); err != nil {
 		return err
 	}
-	starts.Record(&n.groups, n.conf, release.Version)
+	starts.Record(&n.groups, n.conf, release.Full())
 	n.stops.AddFunc(n.member.Follow(ctx))
 	n.stops.AddFunc(n.users.Follow(ctx))
 	n.stops.AddFunc(n.wiring.FollowSharing())
