@@ -51,6 +51,9 @@ type devSample struct {
 }
 
 func (s *devRun) compare(ctx context.Context, out io.Writer, command []string) error {
+	if err := evict(ctx, s.contrail); err != nil {
+		return err
+	}
 	samples := map[string][]devSample{}
 	for range s.runs {
 		for _, engine := range s.engines { // in turn, so that a change in the machine's load affects all
@@ -72,6 +75,20 @@ func (s *devRun) compare(ctx context.Context, out io.Writer, command []string) e
 		}
 		fmt.Fprintf(out, "| `%s` | %.2f s | %.1f s | %.2f s | %.2f s | %d MiB |\n", engine, median(before).Seconds(), median(took).Seconds(),
 			median(after).Seconds(), median(added).Seconds(), peak>>20)
+	}
+	return nil
+}
+
+// evict removes a program from the page cache. Linux caches a newly written file in large units and maps each unit whole, so
+// about 20 MiB that the program never reads would count as its memory.
+func evict(ctx context.Context, program string) error {
+	path, err := exec.LookPath(program)
+	if err != nil {
+		return err
+	}
+	out, err := exec.CommandContext(ctx, "sh", "-c", `sync "$1" && dd if="$1" iflag=nocache count=0`, "sh", path).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("remove %s from the page cache: %w: %s", path, err, out)
 	}
 	return nil
 }
