@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# `make installed`: the two ways to run it without a checkout. `go install` takes the last commit, tagged as a release, from a git server that
+# `make installed`: the two ways to run it without a checkout. `go install` takes these files, tagged as a release, from a git server that
 # is a folder; the package is unpacked. Each program then serves in an empty folder, with a home of its own, and the page shows what was sent.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -11,6 +11,10 @@ library=$(bin/contrail engine fetch)
 version=$(deploy/version.sh)
 git clone --quiet --no-tags . "$work/source"
 export GIT_AUTHOR_NAME=check GIT_AUTHOR_EMAIL=check@localhost GIT_COMMITTER_NAME=check GIT_COMMITTER_EMAIL=check@localhost
+# Uncommitted changes are tested too, as in every other stage.
+git --git-dir "$work/source/.git" --work-tree . add --all
+git -C "$work/source" commit --quiet --allow-empty --message "the files under test"
+git -C "$work/source" reset --quiet --hard
 "$work/source/deploy/release.sh"
 git clone --quiet --bare "$work/source" "$work/contrail.git"
 mkdir -p "$work/home"

@@ -31,11 +31,17 @@ tree() {
   GIT_INDEX_FILE=$index git read-tree HEAD && GIT_INDEX_FILE=$index git add --all && GIT_INDEX_FILE=$index git write-tree
 }
 
+# options prints what changes a stage besides the files: make's flags and variables, and the variables that the tests read.
+options() {
+  tr ' ' '\n' <<< "${MAKEFLAGS:-}" | grep -vE '^(FRESH=|--jobserver|--$|$)'
+  env | grep -E '^(SAMPLE|SEEDS|FROM|FUZZ|FLAGS|ONLY|APACHE|GOFLAGS|CONTRAIL_BINARY|CONTRAIL_TEST_[A-Z_]*)=' | sort
+}
+
 # passed is the file that lists the stages that have passed, each with its seconds. It is empty if nothing is resumed.
 passed=
 if $resume && tested=$(tree 2> /dev/null); then
-  # A run with fewer seeds or selected tests must not stand in for a full one.
-  read -r selection _ < <(cksum <<< "${SAMPLE:-}|${SEEDS:-}|${FROM:-}|${FUZZ:-}|${FLAGS:-}|${ONLY:-}|${APACHE:-}|${GOFLAGS:-}")
+  # A run with fewer seeds, selected tests or ignored errors must not stand in for a full one.
+  read -r selection _ < <(options | cksum)
   passed=${CONTRAIL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/contrail}/passed/$tested-$selection
   mkdir -p "$(dirname "$passed")"
   if [ -n "${FRESH:-}" ]; then rm -f "$passed"; fi

@@ -26,7 +26,7 @@ func TestStagesResume(t *testing.T) {
 		t.Fatal(err)
 	}
 	shell(`mkdir -p test/scripts && cp "` + script + `" test/scripts && printf 'ran\nfixed\n' > .gitignore
-printf 'a b:\n\tprintf $@ >> ran\nc:\n\tprintf $@ >> ran; test -e fixed\nedit:\n\tprintf e >> ran; touch edited\n' > Makefile
+printf 'a b:\n\tprintf $@ >> ran\nc d:\n\tprintf $@ >> ran; test -e fixed\nedit:\n\tprintf e >> ran; touch edited\n' > Makefile
 git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm first`)
 	for _, step := range []struct{ name, before, stages, want string }{
 		{"first run", "", "a c +b", "acb 1"},
@@ -34,6 +34,11 @@ git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit 
 		{"it passes", "touch fixed;", "a c +b", "c 0"},
 		{"nothing is left", "", "a c +b", " 0"},
 		{"a selection is not a full run", "SEEDS=1", "a", "a 0"},
+		{"nor is a run of another program", "CONTRAIL_BINARY=other", "a", "a 0"},
+		{"errors are ignored", "rm fixed; MAKEFLAGS=i", "d", "d 0"},
+		{"that is not a pass", "", "d", "d 1"},
+		{"fresh, as make passes it", "touch fixed; MAKEFLAGS=' -- FRESH=1' FRESH=1", "d", "d 0"},
+		{"that is a pass", "", "d", " 0"},
 		{"fresh", "FRESH=1", "a c +b", "acb 0"},
 		{"a new file", "touch new;", "a", "a 0"},
 		{"the same files in another commit", "git add new; git -c user.name=t -c user.email=t@localhost commit -qm new;", "a", " 0"},
