@@ -20,6 +20,12 @@ func (a *Source) ownReport() engine.Node {
 		Stopped: in.Stopped, Unfit: in.Unfit, StoreFailure: in.StoreFailure, ClockJump: in.ClockJump,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly,
 		Files: openFiles(), Backups: a.Backups(), Site: in.Site, Certificates: a.Certificates()}
+	f.Leads = []string{}
+	for _, g := range in.Groups {
+		if a.nodeName(g.Leader) == f.Name {
+			f.Leads = append(f.Leads, g.Name)
+		}
+	}
 	f.Sends.All, f.Sends.Failed, f.Sends.Slow = a.Latency.Sends(rules.IsServerError)
 	front := a.Ports()
 	f.Closed = front.Refused + front.OverBudget + front.Stalled

@@ -8,7 +8,6 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/service/manage"
 )
 
 // Snapshot implements engine.Source.
@@ -17,19 +16,11 @@ func (a *Source) Snapshot(_ context.Context, uses func(string) bool) (*engine.Sn
 		Coordinator: a.Groups.Name, Brokers: a.View.InspectNode().Groups}
 	own := a.ownReport()
 	s.Nodes = append(a.peerReports(s.Brokers), own)
-	reporting := map[string]bool{} // nodes with a recent report
-	var groups []inspect.GroupLag
-	for i := range s.Nodes {
-		if one := &s.Nodes[i]; !one.Away && s.At.Sub(one.At) < 3*Interval {
-			reporting[one.Name] = true
-			groups = append(groups, one.Groups...)
-		}
-	}
+	leaders := map[string]string{}
 	for _, g := range s.Brokers {
-		s.Partial = s.Partial || !reporting[a.nodeName(g.Leader)]
+		leaders[g.Name] = a.nodeName(g.Leader)
 	}
-	groups = slices.DeleteFunc(groups, func(g inspect.GroupLag) bool { return !g.Leads })
-	s.Groups = manage.Merged(groups, func(g *inspect.GroupLag) string { return g.Name }, manage.AddGroupLag)
+	s.Groups, s.Partial = mergeReports(s.Nodes, leaders, s.At)
 	for i := range s.Groups {
 		for j := range s.Nodes {
 			s.Groups[i].IdleSince = max(s.Groups[i].IdleSince, s.Nodes[j].Active[s.Groups[i].Name])

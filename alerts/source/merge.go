@@ -1,0 +1,60 @@
+package source
+
+import (
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/service/manage"
+)
+
+// mergeReports adds up the consumer groups in the nodes' recent reports. leaders has the name of each broker group's leader.
+// partial reports that the figures may lack a broker group.
+//
+// The reports are from different moments. After a change of leader, a broker group can therefore be in two of them or in
+// none. A report has only sums over its broker groups, so the older of two is left out as a whole.
+func mergeReports(nodes []engine.Node, leaders map[string]string, now time.Time) (groups []inspect.GroupLag, partial bool) {
+	newestFirst := slices.Clone(nodes)
+	slices.SortStableFunc(newestFirst, func(a, b engine.Node) int { return b.At.Compare(a.At) })
+	used := map[string]*engine.Node{} // by node
+	counted := map[string]bool{}      // by broker group
+	for i := range newestFirst {
+		report := &newestFirst[i]
+		led := ledIn(report)
+		outdated := slices.ContainsFunc(led, func(broker string) bool { return counted[broker] })
+		if report.Away || now.Sub(report.At) >= 3*Interval || outdated {
+			continue
+		}
+		used[report.Name] = report
+		for _, broker := range led {
+			counted[broker] = true
+		}
+	}
+	for i := range nodes { // in a fixed order, so that an alert's examples do not change with the reports' times
+		if used[nodes[i].Name] != nil {
+			groups = append(groups, nodes[i].Groups...)
+		}
+	}
+	for broker, leader := range leaders {
+		report := used[leader]
+		// The report of an earlier release does not list its broker groups, so it is assumed to cover them.
+		partial = partial || report == nil || report.Leads != nil && !counted[broker]
+	}
+	groups = slices.DeleteFunc(groups, func(g inspect.GroupLag) bool { return !g.Leads })
+	return manage.Merged(groups, func(g *inspect.GroupLag) string { return g.Name }, manage.AddGroupLag), partial
+}
+
+// ledIn returns the broker groups that a report counts. Each consumer group names them too, which covers the reports of
+// earlier releases, and a change of leader while the report was made.
+func ledIn(report *engine.Node) []string {
+	led := slices.Clone(report.Leads)
+	for i := range report.Groups {
+		for _, dead := range report.Groups[i].Dead {
+			if !slices.Contains(led, dead.Broker) {
+				led = append(led, dead.Broker)
+			}
+		}
+	}
+	return led
+}
