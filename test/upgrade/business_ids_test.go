@@ -83,6 +83,11 @@ func upgradeWithIDs(t *testing.T, o harness.ClusterOptions) {
 
 	send("orders", "before")
 	replace(current)
+	c.Each(func(n *harness.Node) { // the first upgraded node adds columns to the other replica too
+		if strings.Contains(n.Log(), "messages.sql") {
+			t.Errorf("node %d took the upgrade of its trail for damage", n.ID)
+		}
+	})
 	send("orders", "upgraded")
 	last.AwaitID("SN-upgraded")
 	expectUnknown("SN-before")

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -136,6 +137,40 @@ func TestAnotherDatabaseIsLeftAlone(t *testing.T) {
 	must(t, os.RemoveAll(f.o.Dir))
 	f.define(otherDatabase, "messages", otherTable)
 	wantTable(otherTable)
+}
+
+func TestAnotherNodeMayAlterATable(t *testing.T) {
+	const last = "    `body_sum` UInt32 CODEC(NONE),\n"
+	const saved = "ATTACH TABLE _ UUID '" + tableID + "'\n(\n    `id` String CODEC(ZSTD(1)),\n" + last +
+		"    INDEX by_id id TYPE bloom_filter(0.001) GRANULARITY 1\n)\nENGINE = MergeTree\n" +
+		"TTL toDateTime(appended) + toIntervalSecond(604800)\nSETTINGS index_granularity = 8192\n"
+	for name, c := range map[string]struct {
+		from, to string
+		kept     bool
+	}{
+		"new columns":         {last, last + "    `id_hashes` Array(Int64) CODEC(T64, ZSTD(1)),\n    `id_shape` LowCardinality(String),\n", true},
+		"another retention":   {"604800", "1209600", true},
+		"its recalculation":   {"8192", "8192, materialize_ttl_recalculate_only = 1", true},
+		"a damaged column":    {"UInt32", "UInt22", false},
+		"a missing column":    {last, "", false},
+		"a damaged retention": {"604800", "60t800", false},
+		"other new text":      {last, last + "\x00\x00\n", false},
+		"a missing end":       {"8192\n", "81", false},
+	} {
+		f := newFixture(t, "messages", 0)
+		path := filepath.Join(storeDir(databaseID), "messages.sql")
+		f.write(saved, path)
+		must(t, f.open().Accept("library", nil))
+		altered, want := strings.Replace(saved, c.from, c.to, 1), saved
+		if c.kept {
+			want = altered
+		}
+		f.write(altered, path)
+		f.repair(0)
+		if got, err := os.ReadFile(filepath.Join(f.o.Dir, path)); string(got) != want {
+			t.Errorf("%s: the definition is %q (%v), want %q", name, got, err, want)
+		}
+	}
 }
 
 func TestAnotherEngineMayAddFilesToParts(t *testing.T) {
