@@ -27,8 +27,8 @@ truncated:
   en: "This list stops at {limit:number} entries, so there may be more such topics."
   zh: "此列表最多 {limit:number} 项，可能还有更多此类主题。"
 scan:
-  en: "Scan the bodies of these topics, and of any other that may have the value in a field that is not indexed:"
-  zh: "请扫描这些主题的消息体；其他主题如可能在未被索引的字段中含有该值，也应扫描："
+  en: "Scan the bodies of these topics, and of any other that may have the value in a field that is not indexed, and pass a match's message ID to contrail explain:"
+  zh: "请扫描这些主题的消息体；其他主题如可能在未被索引的字段中含有该值，也应扫描。找到后，把消息 ID 传给 contrail explain："
 scan-more: {en: "Do the same for {topics}.", zh: "对 {topics} 也请执行相同的命令。"}
 only-keys:
   en: "Only keys were matched. The value also occurs in {fields}; to match it there, pass --field {field}."

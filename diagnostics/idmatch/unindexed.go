@@ -82,10 +82,18 @@ func Describe(l catalog.Locale, s Search, ranges []trail.UnindexedRange) (senten
 // describeScans returns the commands that scan the topics of some ranges. It returns nothing if a scan cannot help.
 func describeScans(l catalog.Locale, s Search, ranges []trail.UnindexedRange) []string {
 	var topics []string
+	everyTopic := false
 	for _, r := range ranges {
-		if topic := cmp.Or(r.Topic, "TOPIC"); r.Reason != businessid.Hidden && !slices.Contains(topics, topic) {
-			topics = append(topics, topic)
+		switch {
+		case r.Reason == businessid.Hidden:
+		case r.Topic == "":
+			everyTopic = true
+		case !slices.Contains(topics, r.Topic):
+			topics = append(topics, r.Topic)
 		}
+	}
+	if everyTopic && len(topics) == 0 { // a command with a real topic is the better example
+		topics = []string{"TOPIC"}
 	}
 	if len(topics) == 0 {
 		return nil
