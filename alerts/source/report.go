@@ -22,7 +22,7 @@ func (a *Source) ownReport() engine.Node {
 		Files: openFiles(), Backups: a.Backups(), Site: in.Site, Certificates: a.Certificates()}
 	f.Leads = []string{}
 	for _, g := range in.Groups {
-		if a.nodeName(g.Leader) == f.Name {
+		if g.Leads {
 			f.Leads = append(f.Leads, g.Name)
 		}
 	}
