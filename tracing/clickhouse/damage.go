@@ -23,6 +23,9 @@ const (
 	RollupTable     = "rollup_minute"
 )
 
+// AddedColumns is what sql/additions/business_ids.sql adds to the engine's definition of the table of messages.
+const AddedColumns = "    `id_hashes` Array(Int64) CODEC(T64, ZSTD(1)),\n    `id_shape` LowCardinality(String),\n"
+
 // Permanent reports whether a table or view is part of the schema, rather than a lock or a staging table.
 func Permanent(name string) bool {
 	return name == migrationsTable || name == "ship_cuts" || name == "ship_log" || hasRows(name) ||

@@ -64,30 +64,22 @@ func readDefinitions(o *Options) (definitions, error) {
 	return d, ignoreMissing(err)
 }
 
-var (
-	columnLine  = regexp.MustCompile("^    `\\w+` [\\w(), ']+,\n$")
-	ttlSettings = regexp.MustCompile(`toIntervalSecond\(\d+\)|, materialize_ttl_recalculate_only = 1`)
-)
+// ttlParts matches the parts of a definition that a change of the retention alters.
+var ttlParts = regexp.MustCompile(`toIntervalSecond\(\d+\)|, materialize_ttl_recalculate_only = 1`)
 
-// intact reports whether a definition is the saved one, apart from what other nodes can alter while the engine runs. A
-// node of a newer release adds columns, and one with another trail.keepFor changes the TTL. This node sets the TTL again
-// when it admits the engine.
-func intact(text, saved string) bool {
-	rest := ttlSettings.ReplaceAllString(saved, "")
-	for line := range strings.Lines(ttlSettings.ReplaceAllString(text, "")) {
-		after, known := strings.CutPrefix(rest, line)
-		if !known && !columnLine.MatchString(line) {
-			return false
-		}
-		rest = after
-	}
-	return rest == ""
+// onlyTTLDiffers reports whether a definition is the saved one with another retention. A node with another trail.keepFor
+// alters that in every replica.
+func (d *definitions) onlyTTLDiffers(dir, path string) bool {
+	saved, isTable := d.Files[path]
+	b, err := os.ReadFile(filepath.Join(dir, path))
+	return isTable && err == nil && ttlParts.ReplaceAllString(string(b), "") == ttlParts.ReplaceAllString(saved, "")
 }
 
-// changed returns the paths of the definitions that are missing or damaged.
-func (d *definitions) changed(dir string) (paths []string, failed error) {
+// changed returns the paths of the definitions that are missing or different. A table may have gained
+// Options.AddedColumns.
+func (d *definitions) changed(o *Options) (paths []string, failed error) {
 	check := func(path string, same func([]byte) bool) {
-		b, err := os.ReadFile(filepath.Join(dir, path))
+		b, err := os.ReadFile(filepath.Join(o.Dir, path))
 		if err != nil && !damaged(err) {
 			failed = err
 		} else if err != nil || !same(b) {
@@ -95,7 +87,9 @@ func (d *definitions) changed(dir string) (paths []string, failed error) {
 		}
 	}
 	for path, text := range d.Files {
-		check(path, func(b []byte) bool { return intact(string(b), text) })
+		check(path, func(b []byte) bool {
+			return string(b) == text || strings.Replace(string(b), o.AddedColumns, "", 1) == text
+		})
 	}
 	for path, sum := range d.Views {
 		check(path, func(b []byte) bool { return crc32.Checksum(b, castagnoli) == sum })

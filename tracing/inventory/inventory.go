@@ -28,9 +28,11 @@ type Options struct {
 	// Migrations names the table that records which definitions exist. It is emptied when one of them was damaged, so
 	// that the migrations run again.
 	Migrations string
-	KeepFor    time.Duration
-	Retention  func(table string) time.Duration // the age at which a table's rows expire; 0 if they never do
-	Log        *slog.Logger
+	// AddedColumns is text that a table's definition can gain while the engine runs, when another node is upgraded first.
+	AddedColumns string
+	KeepFor      time.Duration
+	Retention    func(table string) time.Duration // the age at which a table's rows expire; 0 if they never do
+	Log          *slog.Logger
 }
 
 // A Loss is a part whose rows are gone.
@@ -112,7 +114,7 @@ func (v *Inventory) holdsOtherDatabase() bool {
 func (v *Inventory) Recognizes() bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	changed, err := v.saved.Definitions.changed(v.o.Dir)
+	changed, err := v.saved.Definitions.changed(&v.o)
 	return err == nil && len(changed) == 0 && len(v.saved.Definitions.Tables) > 0
 }
 
@@ -145,11 +147,13 @@ func (v *Inventory) Repair(library string) error {
 		}
 	}
 	d := &v.saved.Definitions
-	changed, err := d.changed(v.o.Dir)
+	changed, err := d.changed(&v.o)
 	if err != nil {
 		return err
 	}
-	if dir, ok := d.Tables[v.o.Migrations]; ok && len(changed) > 0 {
+	// Another TTL is put back too, because it may be a damaged digit. The node then applies its own setting.
+	isDamage := func(path string) bool { return !d.onlyTTLDiffers(v.o.Dir, path) }
+	if dir, ok := d.Tables[v.o.Migrations]; ok && slices.ContainsFunc(changed, isDamage) {
 		v.o.Log.Warn("restoring definitions of the trail's tables that were damaged or changed; "+
 			"the migrations will run again, and any lost rows are reported separately", "files", changed)
 		if err := v.emptyTable(v.o.Migrations, filepath.Join(v.o.Dir, dir)); err != nil {

@@ -145,21 +145,22 @@ func TestAnotherNodeMayAlterATable(t *testing.T) {
 		"    INDEX by_id id TYPE bloom_filter(0.001) GRANULARITY 1\n)\nENGINE = MergeTree\n" +
 		"TTL toDateTime(appended) + toIntervalSecond(604800)\nSETTINGS index_granularity = 8192\n"
 	for name, c := range map[string]struct {
-		from, to string
-		kept     bool
+		from, to     string
+		kept, damage bool
 	}{
-		"new columns":         {last, last + "    `id_hashes` Array(Int64) CODEC(T64, ZSTD(1)),\n    `id_shape` LowCardinality(String),\n", true},
-		"another retention":   {"604800", "1209600", true},
-		"its recalculation":   {"8192", "8192, materialize_ttl_recalculate_only = 1", true},
-		"a damaged column":    {"UInt32", "UInt22", false},
-		"a missing column":    {last, "", false},
-		"a damaged retention": {"604800", "60t800", false},
-		"other new text":      {last, last + "\x00\x00\n", false},
-		"a missing end":       {"8192\n", "81", false},
+		"new columns":          {from: last, to: last + clickhouse.AddedColumns, kept: true},
+		"another retention":    {from: "604800", to: "204800"},
+		"its recalculation":    {from: "8192", to: "8192, materialize_ttl_recalculate_only = 1"},
+		"a damaged new column": {from: last, to: last + strings.Replace(clickhouse.AddedColumns, "Array", "Arrcy", 1), damage: true},
+		"a damaged column":     {from: "UInt32", to: "UInt22", damage: true},
+		"a missing column":     {from: last, damage: true},
+		"a damaged retention":  {from: "604800", to: "60t800", damage: true},
 	} {
 		f := newFixture(t, "messages", 0)
+		f.o.Migrations, f.o.AddedColumns = "messages", clickhouse.AddedColumns // so that damage empties the fixture's table
 		path := filepath.Join(storeDir(databaseID), "messages.sql")
 		f.write(saved, path)
+		f.write("1", storeDir(tableID), "format_version.txt")
 		must(t, f.open().Accept("library", nil))
 		altered, want := strings.Replace(saved, c.from, c.to, 1), saved
 		if c.kept {
@@ -169,6 +170,9 @@ func TestAnotherNodeMayAlterATable(t *testing.T) {
 		f.repair(0)
 		if got, err := os.ReadFile(filepath.Join(f.o.Dir, path)); string(got) != want {
 			t.Errorf("%s: the definition is %q (%v), want %q", name, got, err, want)
+		}
+		if _, err := os.Stat(filepath.Join(f.o.Dir, f.part)); (err != nil) != c.damage {
+			t.Errorf("%s: the record of migrations was emptied: %t, want %t", name, err != nil, c.damage)
 		}
 	}
 }

@@ -68,8 +68,8 @@ func (k *keeper) openInventory() (err error) {
 	k.files, err = inventory.Open(inventory.Options{
 		Dir: k.engineDir(), File: k.engineDir() + ".inventory", Damaged: k.damagedDir(),
 		Database: clickhouse.DefaultDatabase, Permanent: clickhouse.Permanent, Migrations: clickhouse.MigrationsTable,
-		Retention: func(table string) time.Duration { return clickhouse.Retention(table, k.keepFor()) },
-		KeepFor:   k.keepFor(), Log: k.t.o.Log})
+		Retention:    func(table string) time.Duration { return clickhouse.Retention(table, k.keepFor()) },
+		AddedColumns: clickhouse.AddedColumns, KeepFor: k.keepFor(), Log: k.t.o.Log})
 	return err
 }
 
