@@ -34,7 +34,7 @@ tree() {
 # options prints what changes a stage besides the files: make's flags and variables, and the variables that the tests read.
 options() {
   tr ' ' '\n' <<< "${MAKEFLAGS:-}" | grep -vE '^(FRESH=|--jobserver|--$|$)'
-  env | grep -E '^(SAMPLE|SEEDS|FROM|FUZZ|FLAGS|ONLY|APACHE|GOFLAGS|CONTRAIL_BINARY|CONTRAIL_TEST_[A-Z_]*)=' | sort
+  env | grep -E '^(SAMPLE|SEEDS|FROM|FUZZ|FLAGS|ONLY|APACHE|GO|GOFLAGS|CHAOS_[A-Z]*|CONTRAIL_BINARY|CONTRAIL_TEST_[A-Z_]*)=' | sort
 }
 
 # passed is the file that lists the stages that have passed, each with its seconds. It is empty if nothing is resumed.
