@@ -9,11 +9,11 @@ import (
 	"github.com/contrailmq/contrail/broker/service/manage"
 )
 
-// mergeReports adds up the consumer groups in the nodes' recent reports. leaders has the name of each broker group's leader.
-// partial reports that the figures may lack a broker group.
+// mergeReports adds up the figures of each consumer group in the nodes' recent reports. leaders maps each broker group to
+// the name of its leader. partial is true if the sums may lack a broker group.
 //
-// The reports are from different moments. After a change of leader, a broker group can therefore be in two of them or in
-// none. A report has only sums over its broker groups, so the older of two is left out as a whole.
+// Nodes report at different times, so after a change of leader a broker group can be in two reports or in none. If it is in
+// two, the older report is dropped entirely: it holds only sums, from which one broker group cannot be subtracted.
 func mergeReports(nodes []engine.Node, leaders map[string]string, now time.Time) (groups []inspect.GroupLag, partial bool) {
 	newestFirst := slices.Clone(nodes)
 	slices.SortStableFunc(newestFirst, func(a, b engine.Node) int { return b.At.Compare(a.At) })
@@ -45,8 +45,9 @@ func mergeReports(nodes []engine.Node, leaders map[string]string, now time.Time)
 	return manage.Merged(groups, func(g *inspect.GroupLag) string { return g.Name }, manage.AddGroupLag), partial
 }
 
-// ledIn returns the broker groups that a report counts. Each consumer group names them too, which covers the reports of
-// earlier releases, and a change of leader while the report was made.
+// ledIn returns the broker groups whose figures a report includes. Leads alone is not enough: earlier releases do not send
+// it, and the node may have been elected while it built the report. A consumer group's Dead has an element for each broker
+// group that was counted, even without dead letters, so those names are added.
 func ledIn(report *engine.Node) []string {
 	led := slices.Clone(report.Leads)
 	for i := range report.Groups {

@@ -23,7 +23,7 @@ const (
 	RollupTable     = "rollup_minute"
 )
 
-// AddedColumns is what sql/additions/business_ids.sql adds to the engine's definition of the table of messages.
+// AddedColumns holds the columns of sql/additions/business_ids.sql, exactly as the engine writes them to messages.sql.
 const AddedColumns = "    `id_hashes` Array(Int64) CODEC(T64, ZSTD(1)),\n    `id_shape` LowCardinality(String),\n"
 
 // Permanent reports whether a table or view is part of the schema, rather than a lock or a staging table.

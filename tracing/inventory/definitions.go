@@ -67,16 +67,16 @@ func readDefinitions(o *Options) (definitions, error) {
 // ttlParts matches the parts of a definition that a change of the retention alters.
 var ttlParts = regexp.MustCompile(`toIntervalSecond\(\d+\)|, materialize_ttl_recalculate_only = 1`)
 
-// onlyTTLDiffers reports whether a definition is the saved one with another retention. A node with another trail.keepFor
-// alters that in every replica.
+// onlyTTLDiffers reports whether a definition differs from the saved one only in its TTL. That is normal during a rolling
+// change of trail.keepFor, because each node alters the TTL in every replica of the trail.
 func (d *definitions) onlyTTLDiffers(dir, path string) bool {
 	saved, isTable := d.Files[path]
 	b, err := os.ReadFile(filepath.Join(dir, path))
 	return isTable && err == nil && ttlParts.ReplaceAllString(string(b), "") == ttlParts.ReplaceAllString(saved, "")
 }
 
-// changed returns the paths of the definitions that are missing or different. A table may have gained
-// Options.AddedColumns.
+// changed returns the paths of the definitions that are missing or different. A table that has only gained
+// Options.AddedColumns counts as unchanged.
 func (d *definitions) changed(o *Options) (paths []string, failed error) {
 	check := func(path string, same func([]byte) bool) {
 		b, err := os.ReadFile(filepath.Join(o.Dir, path))

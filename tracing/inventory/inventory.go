@@ -28,7 +28,7 @@ type Options struct {
 	// Migrations names the table that records which definitions exist. It is emptied when one of them was damaged, so
 	// that the migrations run again.
 	Migrations string
-	// AddedColumns is text that a table's definition can gain while the engine runs, when another node is upgraded first.
+	// AddedColumns holds the lines that a node of a newer release adds to a table's definition during a rolling upgrade.
 	AddedColumns string
 	KeepFor      time.Duration
 	Retention    func(table string) time.Duration // the age at which a table's rows expire; 0 if they never do
@@ -151,7 +151,8 @@ func (v *Inventory) Repair(library string) error {
 	if err != nil {
 		return err
 	}
-	// Another TTL is put back too, because it may be a damaged digit. The node then applies its own setting.
+	// A changed TTL needs no warning and no migrations. It is still restored below, because a flipped bit would look the
+	// same, and the node applies its own trail.keepFor once the engine is up.
 	isDamage := func(path string) bool { return !d.onlyTTLDiffers(v.o.Dir, path) }
 	if dir, ok := d.Tables[v.o.Migrations]; ok && slices.ContainsFunc(changed, isDamage) {
 		v.o.Log.Warn("restoring definitions of the trail's tables that were damaged or changed; "+
