@@ -42,7 +42,9 @@ type Admin struct {
 	store   *core.Store
 	offsets *Offsets
 	inspect *Inspect
-	onTopic atomic.Pointer[func(names ...string)]
+
+	onTopic    atomic.Pointer[func(names ...string)]
+	announcing sync.Map // topic → a channel that is closed when the name servers know its latest change; see announce.go
 
 	topicLocks, groupLocks nameLocks
 	// newTopics and newGroups count the creations in progress, which the catalog does not have yet.
@@ -211,26 +213,6 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	return nil
 }
 
-// lockTopic serializes the changes to one topic. If the topic has changed, unlock notifies the name servers. It releases
-// the lock first, so that an unresponsive name server does not block the next change.
-func (s *Admin) lockTopic(name string) (unlock func()) {
-	release := s.topicLocks.lock(name)
-	before, existed := s.store.Catalog.Topic(name)
-	return func() {
-		after, exists := s.store.Catalog.Topic(name)
-		release()
-		if exists != existed || !after.Topic.Equal(before.Topic) {
-			s.announceTopics(name)
-		}
-	}
-}
-
-func (s *Admin) announceTopics(names ...string) {
-	if notify := s.onTopic.Load(); notify != nil && len(names) > 0 {
-		(*notify)(names...)
-	}
-}
-
 // PutSetting stores a cluster-wide setting.
 func (s *Admin) PutSetting(ctx context.Context, name string, value []byte) *core.Error {
 	return s.store.Do(ctx, entry.KindSetting, catalog.Setting{Name: name, Value: value})
@@ -314,12 +296,6 @@ func (s *Admin) SystemTopics() []string {
 	}
 	return names
 }
-
-// OnTopicChange registers f to be called with the names of created, updated or deleted topics,
-// before the call that changed them returns. It is used for registering with the name servers.
-// Calls to f may be concurrent, so f must look up the current state. Call OnTopicChange before
-// serving requests.
-func (s *Admin) OnTopicChange(f func(names ...string)) { s.onTopic.Store(&f) }
 
 // systemTopics creates the topics and groups that clients and tools expect (rocketmq.md 5.1), if
 // they are missing.

@@ -1,9 +1,12 @@
 package service
 
 import (
+	"context"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
@@ -43,4 +46,42 @@ func TestTopicsAreCreatedConcurrently(t *testing.T) {
 	}
 	close(release)
 	all.Wait()
+}
+
+// Of two calls that create the same topic, the second finds it in the catalog. Its client asks for the route next, so that call must
+// also wait for the name servers.
+func TestARepeatedCreationWaitsForTheNameServers(t *testing.T) {
+	creations := map[string]func(*Service){
+		"lookup":  func(s *Service) { s.Admin.CreateOnLookup(context.Background(), "orders") },
+		"request": func(s *Service) { _ = s.Admin.PutTopic(context.Background(), catalog.NewTopic("orders", 4)) },
+	}
+	for name, create := range creations {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := open(t, vfs.NewMem(), "log")
+				defer s.Close()
+				s.store.Opts.CreateOnLookup = true
+				notified, respond := make(chan struct{}), make(chan struct{})
+				s.Admin.OnTopicChange(func(...string) {
+					notified <- struct{}{}
+					<-respond
+				})
+				var returned atomic.Int32
+				var both sync.WaitGroup
+				call := func() {
+					create(s)
+					returned.Add(1)
+				}
+				both.Go(call)
+				<-notified
+				both.Go(call)
+				synctest.Wait()
+				if n := returned.Load(); n != 0 {
+					t.Errorf("%d calls returned before the name servers knew the topic", n)
+				}
+				close(respond)
+				both.Wait()
+			})
+		})
+	}
 }
