@@ -53,6 +53,9 @@ func expand(t *testing.T, c *harness.Cluster) {
 	twice("topic", "add-queues", "t-chaos", "--to", "16", "--groups", "broker-a")
 	for range 2 {
 		post(t, c, "/topics/t-chaos/queues", `{"readQueues":12,"writeQueues":12,"brokerGroups":["broker-b"]}`)
+	}
+	// A change of a topic reads it from every broker group, so it must not come while the new group elects its first leader.
+	for range 2 {
 		post(t, c, "/cluster/groups", `{"name":"broker-e"}`)
 	}
 	c.Nodes[0].AwaitStatus("broker-e to be led by all its members",
