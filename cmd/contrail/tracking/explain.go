@@ -50,7 +50,7 @@ func ExplainCommand() *cobra.Command {
 				}
 			})
 			if err == nil && c.Output == "text" && e.Kind == "nothing" && len(e.Parts) == 0 {
-				err = fmt.Errorf("nothing to explain")
+				err = fmt.Errorf("nothing was found for %q", args[0])
 			}
 			return err
 		},
