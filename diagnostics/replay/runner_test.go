@@ -126,7 +126,9 @@ func (c *cluster) after(t *testing.T, d time.Duration, want string) Job {
 	time.Sleep(d)
 	synctest.Wait()
 	j, _ := Get(c.Current(), "r")
-	if got := strings.Join(strings.Fields(fmt.Sprint(j.State, " ", j.Cause, " ", len(c.copies))), " "); got != want {
+	var copies int
+	c.locked(func() { copies = len(c.copies) })
+	if got := strings.Join(strings.Fields(fmt.Sprint(j.State, " ", j.Cause, " ", copies)), " "); got != want {
 		t.Fatalf("got %q, want %q: %+v", got, want, j)
 	}
 	return j
