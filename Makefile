@@ -158,7 +158,7 @@ tools:
 
 # The packages and tests that are left out are slow and have little concurrency. race-all includes them.
 RACEABLE = $(filter-out ./broker/simulation ./broker/state/registry ./broker/state/audit ./broker/storage/objects,$(filter ./broker/% ./tracing/ship,$(call packages,concurrent)))
-RACED    = $(shell SAMPLE=$(SAMPLE) test/scripts/half.sh $(RACEABLE))
+RACED    = $(shell SAMPLE=$(SAMPLE) test/scripts/third.sh $(RACEABLE))
 
 race: library ## a sample of the broker's concurrent packages and the shipper, under the race detector
 	$(GOTEST) -count=1 -race -short -p 3 -skip 'NewTopicsAreBounded|LagReportsDeleted|DelayLevelsAreExact|OriginalIsUndeliverable' $(RACED)

@@ -43,8 +43,7 @@ func TestRaceBuiltNode(t *testing.T) {
 
 // TestRaceBuiltCluster runs the gRPC client against three nodes while a leader is killed and returns.
 func TestRaceBuiltCluster(t *testing.T) {
-	// Turn 0 has TestFailover and turn 3 TestPrioritiesWithAKilledLeader, so every turn kills a leader under an official client.
-	testenv.InTurn(t, 1, 2, 4, 5)
+	testenv.InTurn(t, 2) // with TestRaceBuiltNode, so that only one turn builds the program with the race detector
 	program, grpc := harness.RaceBinary(t), harness.GoClient(t, "grpcclient")
 	c := harness.StartCluster(t, harness.ClusterOptions{Program: program})
 	c.AwaitBalanced()

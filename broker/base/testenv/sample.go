@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -26,11 +25,11 @@ func Sample(t testing.TB, n int) (next func() bool) {
 // Turns is the number of sets among which InTurn divides the slow tests.
 const Turns = 6
 
-// InTurn skips a slow test unless the sample selects one of its turns, from 0 to Turns-1. The turns take about equally
+// InTurn skips a slow test unless the sample selects its turn, from 0 to Turns-1. The turns take about equally
 // long, so the duration of CI does not depend on the commit.
-func InTurn(t testing.TB, turns ...int) {
+func InTurn(t testing.TB, turn int) {
 	t.Helper()
-	if i, sampled := draw(t, ""); sampled && !slices.Contains(turns, i%Turns) {
+	if i, sampled := draw(t, ""); sampled && i%Turns != turn {
 		t.Skipf("the sample selects turn %d", i%Turns)
 	}
 }
