@@ -42,9 +42,7 @@ type Admin struct {
 	store   *core.Store
 	offsets *Offsets
 	inspect *Inspect
-
-	onTopic    atomic.Pointer[func(names ...string)]
-	announcing sync.Map // topic → a channel that is closed when the name servers know its latest change; see announce.go
+	onTopic atomic.Pointer[func(names ...string)]
 
 	topicLocks, groupLocks nameLocks
 	// newTopics and newGroups count the creations in progress, which the catalog does not have yet.
@@ -102,6 +100,9 @@ func (s *Admin) checkSendTopic(name string) *core.Error {
 // group's settings, and other topics are based on a template, normally TBW102
 // (org.apache.rocketmq.broker.topic.TopicConfigManager.createTopicInSendMessageMethod).
 func (s *Admin) createFor(h *SendHeader) *core.Error {
+	if _, ok := s.store.Catalog.Topic(string(h.Topic)); ok {
+		return nil // only the first of a batch's messages to a new topic waits for the name servers
+	}
 	fromTemplate, err := s.createHere(h)
 	if fromTemplate && err == nil {
 		s.spread(string(h.Topic))
@@ -213,6 +214,29 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	return nil
 }
 
+// lockTopic serializes the changes to one topic. unlock notifies the name servers. It releases the lock first, so that an
+// unresponsive name server does not block the next change.
+//
+// It notifies them even if the caller found nothing to change. The call that did make the change may still be waiting for them, or may
+// have been cancelled before its change was applied, and this caller's client asks for the route next.
+func (s *Admin) lockTopic(name string) (unlock func()) {
+	release := s.topicLocks.lock(name)
+	_, existed := s.store.Catalog.Topic(name)
+	return func() {
+		_, exists := s.store.Catalog.Topic(name)
+		release()
+		if existed || exists {
+			s.announceTopics(name)
+		}
+	}
+}
+
+func (s *Admin) announceTopics(names ...string) {
+	if notify := s.onTopic.Load(); notify != nil && len(names) > 0 {
+		(*notify)(names...)
+	}
+}
+
 // PutSetting stores a cluster-wide setting.
 func (s *Admin) PutSetting(ctx context.Context, name string, value []byte) *core.Error {
 	return s.store.Do(ctx, entry.KindSetting, catalog.Setting{Name: name, Value: value})
@@ -296,6 +320,12 @@ func (s *Admin) SystemTopics() []string {
 	}
 	return names
 }
+
+// OnTopicChange registers f to be called with the names of created, updated or deleted topics,
+// before the call that changed them returns. It is used for registering with the name servers.
+// Calls to f may be concurrent or repeated, so f must look up the current state. Call OnTopicChange before
+// serving requests.
+func (s *Admin) OnTopicChange(f func(names ...string)) { s.onTopic.Store(&f) }
 
 // systemTopics creates the topics and groups that clients and tools expect (rocketmq.md 5.1), if
 // they are missing.

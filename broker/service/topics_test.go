@@ -1,12 +1,10 @@
 package service
 
 import (
-	"context"
+	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
@@ -48,40 +46,24 @@ func TestTopicsAreCreatedConcurrently(t *testing.T) {
 	all.Wait()
 }
 
-// Of two calls that create the same topic, the second finds it in the catalog. Its client asks for the route next, so that call must
-// also wait for the name servers.
-func TestARepeatedCreationWaitsForTheNameServers(t *testing.T) {
+// Of two calls that create the same topic, the second finds it in the catalog, possibly before the name servers know it.
+func TestARepeatedCreationNotifiesTheNameServers(t *testing.T) {
 	creations := map[string]func(*Service){
-		"lookup":  func(s *Service) { s.Admin.CreateOnLookup(context.Background(), "orders") },
-		"request": func(s *Service) { _ = s.Admin.PutTopic(context.Background(), catalog.NewTopic("orders", 4)) },
+		"lookup":  func(s *Service) { s.Admin.CreateOnLookup(t.Context(), "orders") },
+		"request": func(s *Service) { _ = s.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", 4)) },
 	}
 	for name, create := range creations {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				s := open(t, vfs.NewMem(), "log")
-				defer s.Close()
-				s.store.Opts.CreateOnLookup = true
-				notified, respond := make(chan struct{}), make(chan struct{})
-				s.Admin.OnTopicChange(func(...string) {
-					notified <- struct{}{}
-					<-respond
-				})
-				var returned atomic.Int32
-				var both sync.WaitGroup
-				call := func() {
-					create(s)
-					returned.Add(1)
-				}
-				both.Go(call)
-				<-notified
-				both.Go(call)
-				synctest.Wait()
-				if n := returned.Load(); n != 0 {
-					t.Errorf("%d calls returned before the name servers knew the topic", n)
-				}
-				close(respond)
-				both.Wait()
-			})
+			s := open(t, vfs.NewMem(), "log")
+			defer s.Close()
+			s.store.Opts.CreateOnLookup = true
+			create(s) // the name servers do not hear of this one
+			var notified []string
+			s.Admin.OnTopicChange(func(names ...string) { notified = append(notified, names...) })
+			create(s)
+			if !slices.Equal(notified, []string{"orders"}) {
+				t.Errorf("the name servers were notified of %q", notified)
+			}
 		})
 	}
 }
