@@ -44,6 +44,7 @@ func TestMatchGBK(t *testing.T) {
 		{Query{Text: "张三"}, "1\x01" + zhangSan + "\x01", "1·张三·"},
 		{Query{Text: "张"}, "1\x01" + zhangSan + "\x01", ""},
 		{Query{Text: "张三"}, "张三丰\xb0", "张三丰·"},
+		{Query{Text: "Zü"}, "Zü 订\xe5\x8dd", "Zü 订··d"}, // damaged UTF-8 that is valid GBK
 		{Query{Condition: `body.buyer == "张三昞"`}, order, decodedOrder},
 		{Query{Condition: `body.n == 7 && size(body.buyer) == 3`}, order, decodedOrder},
 		{Query{Condition: `body.buyer != "张三昞"`}, order, ""},

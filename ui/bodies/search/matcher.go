@@ -97,10 +97,13 @@ func (m *Matcher) find(b *bodies.Body) (in []byte, at int) {
 	if at < 0 && !m.textHint.mayFindMore(b.Plain) || !m.textHint.isGBK(b.Plain) {
 		return in, at
 	}
-	if in, at = m.finder.find(charset.FromGBK(b.Plain)); at < 0 && utf8.Valid(b.Plain) { // it may be UTF-8 after all
+	inGBK, atInGBK := m.finder.find(charset.FromGBK(b.Plain))
+	// The body may be UTF-8 after all, even a damaged one: the bytes of a text that is not ASCII seldom occur by chance.
+	mayBeUTF8 := utf8.Valid(b.Plain) || !m.textHint.isASCII
+	if atInGBK < 0 && mayBeUTF8 {
 		return m.finder.find(b.Plain)
 	}
-	return in, at
+	return inGBK, atInGBK
 }
 
 func (m *Matcher) meetsCondition(ctx context.Context, v message.View) (ok bool, gap, detail string) {
