@@ -82,7 +82,8 @@ clean: ## remove build output; data in run/ stays
 # The three test tiers. CONTRIBUTING.md describes them.
 
 TEST        := unit-go 'smoke unit-web -j2'
-INTEGRATION := race no-race integration 'e2e secured incidents migrate-short -j3'
+# secured runs alone, because it waits for a trail rule, which pauses for five minutes if its queries lack CPU time.
+INTEGRATION := race no-race integration 'e2e incidents migrate-short -j3' secured
 # A stage with + runs in the background, at the lowest priority.
 ALL         := chaos-quick race-all exhaustive states '+simulation -j2' '+platforms lint-darwin' live-incidents finding-codes more-clients standby backup upgrade \
                features networks restarts handlers flows migrate import-acl 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm wine
@@ -179,7 +180,7 @@ migrate-short: ## Java applications move from one Apache RocketMQ broker to one 
 	$(GOTEST) -count=1 -tags integration ./test/migrate -run TestShortDownloads
 	test/scripts/ownnet.sh $(GOTEST) -count=1 -tags integration ./test/migrate -run TestShortMigration $(FLAGS)
 
-browser: e2e states secured ## e2e, states and secured, which can run side by side
+browser: e2e states secured ## e2e, states and secured
 
 states: $(NPM) library bin/test/stager ## the console in a browser: changes, empty and failing pages, 10,000 rows
 	cd $(UI) && ../../test/scripts/ownnet.sh npm run --silent e2e:states
