@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"cel.dev/cel-go/cel"
 
@@ -93,17 +92,17 @@ func (m *Matcher) find(b *bodies.Body) (in []byte, at int) {
 		}
 		return in, at
 	}
-	// A match must be checked too, because the second byte of a GBK character can be an ASCII letter.
-	if at < 0 && !m.textHint.mayFindMore(b.Plain) || !m.textHint.isGBK(b.Plain) {
-		return in, at
-	}
-	inGBK, atInGBK := m.finder.find(charset.FromGBK(b.Plain))
-	// The body may be UTF-8 after all, even a damaged one: the bytes of a text that is not ASCII seldom occur by chance.
-	mayBeUTF8 := utf8.Valid(b.Plain) || !m.textHint.isASCII
-	if atInGBK < 0 && mayBeUTF8 {
+	// A match is looked up again in a GBK body, so that its excerpt is readable.
+	worthConverting := at >= 0 || m.textHint.mayFindMore(b.Plain)
+	if worthConverting && m.textHint.isGBK(b.Plain) {
+		if inGBK, atInGBK := m.finder.find(charset.FromGBK(b.Plain)); atInGBK >= 0 {
+			return inGBK, atInGBK
+		}
+		// The encoding is only a guess: UTF-8 with a cut character can be valid GBK too. A match in the plain bytes therefore counts,
+		// although it may start in the middle of a GBK character.
 		return m.finder.find(b.Plain)
 	}
-	return inGBK, atInGBK
+	return in, at
 }
 
 func (m *Matcher) meetsCondition(ctx context.Context, v message.View) (ok bool, gap, detail string) {

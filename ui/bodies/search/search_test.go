@@ -21,7 +21,6 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/bodies"
 	"github.com/contrailmq/contrail/ui/bodies/bodiestest"
-	"github.com/contrailmq/contrail/ui/bodies/charset"
 )
 
 func matcher(t testing.TB, q Query) *Matcher {
@@ -110,6 +109,7 @@ func TestInvalidConditions(t *testing.T) {
 func FuzzFind(f *testing.F) {
 	f.Add("before \\u", "<Zü\"rich>\u2028@[`{", "\\ud83d 订单\xff")
 	f.Add("0", "Zü", "\\ud83d 订\xe5\x8dd ")
+	f.Add("订\xe5\x8d", "so-1001", "")
 	f.Fuzz(func(t *testing.T, before, text, after string) {
 		if text == "" || !utf8.ValidString(text) {
 			return
@@ -121,12 +121,7 @@ func FuzzFind(f *testing.F) {
 			}
 			return r
 		}, text)
-		forms := []string{before + " " + string(quoted) + after, before + upper + after}
-		isASCII := utf8.RuneCountInString(text) == len(text)
-		if joined := forms[1]; isASCII && !utf8.ValidString(joined) && charset.IsGBK([]byte(joined)) {
-			forms[1] = before + " " + upper + after // otherwise its first letter may be the second byte of a character
-		}
-		for _, body := range forms {
+		for _, body := range []string{before + " " + string(quoted) + after, before + upper + after} {
 			got := matcher(t, Query{Text: text}).match(t.Context(), plain(body), nil)
 			if e := got.excerpt; !got.matches || !utf8.ValidString(e.Before+e.Match+e.After) {
 				t.Errorf("%q in %q: got %+v", text, body, got)
