@@ -36,6 +36,7 @@ export async function startNode(settings = {}) {
     broker,
     grpc,
     dir,
+    log: () => log,
     adminSecret: () => readFileSync(join(dir, 'data/admin.secret'), 'utf8').trim(),
     /** Calls the API, with POST if there is a body. A stream is returned as an array of its lines. */
     async api(path, body, headers = {}) {
