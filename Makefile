@@ -95,9 +95,9 @@ test: ## unit tests and one end-to-end pass; needs only Go and Node
 test-integration: tools ## the race detector, official clients, failover, incidents and the browser
 	@test/scripts/stages.sh $(INTEGRATION)
 
-# The slow tests come first, because CI does not run them and so they are the most likely to fail.
+# The slow tests come first, because CI does not run them and so they are the most likely to fail. race-all includes race.
 test-all: tools-all ## every slow test, then all other tiers; resumes unless FRESH=1; needs root
-	@SAMPLE=all test/scripts/stages.sh --keep-going --resume $(ALL) lint demo $(TEST) $(INTEGRATION)
+	@SAMPLE=all test/scripts/stages.sh --keep-going --resume $(ALL) lint demo $(TEST) $(filter-out race,$(INTEGRATION))
 
 test-deps: ## install the Debian packages for test-integration, or with TIER=all for test-all; needs root
 	@test/scripts/deps.sh install $(or $(TIER),integration)

@@ -50,7 +50,7 @@ func awaitTopicIDs(t *testing.T, console, topic string, messages int) (ids topic
 // The second replica of the trail is down while a topic's rule changes under load. It must get the same rows later. The
 // hash key must then survive a change of the cluster key, and a restore with a third one.
 func TestIDRulesOnBothTrailReplicas(t *testing.T) {
-	testenv.InTurn(t, 1)
+	testenv.InTurn(t, 7)
 	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded"})
 	first, second, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	first.Contrail("topic", "create", "orders", "--queues", strconv.Itoa(harness.Queues))

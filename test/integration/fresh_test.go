@@ -18,7 +18,7 @@ import (
 // A key is found right after its send, once, at every node, while other producers keep the shippers writing. With all samples, the test
 // sends 1,000 keys.
 func TestAKeyIsFoundAtOnceAtEveryNode(t *testing.T) {
-	testenv.InTurn(t, 3)
+	testenv.InTurn(t, 6)
 	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded"})
 	c.AwaitBalanced()
 	leader := c.Leader(harness.Groups[0])

@@ -176,7 +176,7 @@ func TestOutline(t *testing.T) {
 
 // A large slice with one redelivery cannot be counted, and has too many retries to read at once, so it must be split.
 func TestIrregularSliceIsSubdivided(t *testing.T) {
-	testenv.InTurn(t, 2)
+	testenv.InTurn(t, 7)
 	const messages = 170_000
 	f := newFixture()
 	f.step = 1000

@@ -23,10 +23,10 @@ func Sample(t testing.TB, n int) (next func() bool) {
 }
 
 // Turns is the number of sets among which InTurn divides the slow tests.
-const Turns = 6
+const Turns = 8
 
-// InTurn skips a slow test unless the sample selects its turn, from 0 to Turns-1. The turns take about equally
-// long, so the duration of CI does not depend on the commit.
+// InTurn skips a slow test unless the sample selects its turn, from 0 to Turns-1. CI must finish within 25 minutes
+// in every turn, so give a new test a turn that has time left.
 func InTurn(t testing.TB, turn int) {
 	t.Helper()
 	if i, sampled := draw(t, ""); sampled && i%Turns != turn {

@@ -135,7 +135,7 @@ func checkRecovery(t *testing.T, dir string) (gap bool) {
 }
 
 func TestDamagedTrailFiles(t *testing.T) {
-	testenv.InTurn(t, 2)
+	testenv.InTurn(t, 7)
 	original := stoppedNode(t)
 	for name, c := range map[string]struct {
 		harm map[string]string
