@@ -53,6 +53,23 @@ func TestRoutesFollowRegistrations(t *testing.T) {
 	}
 }
 
+func TestOnlyARealChangeEmptiesTheCacheOfRoutes(t *testing.T) {
+	n := NewTable()
+	a := Member{Cluster: "c", Broker: "broker-a", Addr: "10.0.0.1:10911"}
+	if err := n.Register(1, a, topics("orders"), "conn"); err != nil {
+		t.Fatal(err)
+	}
+	first, _ := n.RouteBody("orders")
+	_ = n.Topics(a, topics("orders"))
+	if again, _ := n.RouteBody("orders"); &again[0] != &first[0] {
+		t.Error("the route was encoded again")
+	}
+	_ = n.Topics(a, []catalog.Topic{catalog.NewTopic("orders", 8)})
+	if changed, _ := n.RouteBody("orders"); string(changed) == string(first) {
+		t.Errorf("the route is still %s", changed)
+	}
+}
+
 func TestSilentAndClosedBrokersAreForgotten(t *testing.T) {
 	for name, gone := range map[string]func(*Table){
 		"silent":     func(n *Table) { n.Expire(ExpireAfterMillis + 1) },

@@ -190,11 +190,15 @@ func (t *Table) Topics(m Member, changed []catalog.Topic) error {
 		return fmt.Errorf("cannot update the topics of broker %s from %s: its term %d is stale, the current term is %d",
 			m.Broker, m.Addr, m.Term, g.term)
 	}
-	g.version = DataVersion{}
-	t.changes++
 	var err error
 	for _, c := range changed {
-		switch _, known := g.topics[c.Name]; {
+		old, known := g.topics[c.Name]
+		if known && old.Equal(c) && c.ReadQueues+c.WriteQueues > 0 {
+			continue // a broker also announces a topic that was already as requested, which must not empty the cache of routes
+		}
+		g.version = DataVersion{}
+		t.changes++
+		switch {
 		case c.ReadQueues+c.WriteQueues == 0:
 			t.dropLocked(m.Broker, g, c.Name)
 		case known || len(g.topics) < MaxTopics:
