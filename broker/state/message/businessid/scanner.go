@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/contrailmq/contrail/broker/state/message"
 )
@@ -130,6 +131,9 @@ func (s *Scanner) scanBody(body []byte, truncated bool) {
 	case hasFields && truncated:
 		s.result.State = Limited
 	case !isJSON && !hasIDs && s.scanBare(text):
+		if mayBeSentence(text) {
+			s.result.State = Unreadable
+		}
 	case !hasFields:
 		s.result.State = Unreadable
 	case s.result.State == Complete && !hasOnlyFields(text, hasIDs):
@@ -149,7 +153,21 @@ func hasOnlyFields(text []byte, hasIDs bool) bool {
 			return true
 		}
 	}
-	return !bytes.ContainsAny(text, " \t\r\n") && (hasIDs || bytes.IndexByte(text, '=') >= 0)
+	if bytes.ContainsAny(text, " \t\r\n") {
+		return false
+	}
+	if isForm := bytes.IndexByte(text, '=') >= 0; isForm {
+		return true
+	}
+	_, afterFirstName, _ := bytes.Cut(text, []byte(":"))
+	return hasIDs && !mayBeSentence(afterFirstName)
+}
+
+// mayBeSentence reports whether a text without spaces may have a number among other words, as in Chinese. The index then has the
+// whole text, and a search for the number alone would miss it.
+func mayBeSentence(text []byte) bool {
+	isASCII := !slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf })
+	return !isASCII && slices.ContainsFunc(text, isDigit)
 }
 
 func isText(head []byte) bool {

@@ -19,6 +19,13 @@ func TestFreeTextIsNeverComplete(t *testing.T) {
 		"<ping count='3'>hello there</ping>":          Complete,
 		"Order paid: SO-17 (again)":                   Unreadable,
 		"Ping [count=3, note=hello]":                  Complete,
+		"订单SO-17已支付":                                  Unreadable,
+		"\xb6\xa9\xb5\xa5SO-17":                       Unreadable, // 订单 in GBK
+		"已支付,订单SO-17":                                 Unreadable,
+		"订单号:SO-17已支付":                                Unreadable,
+		"订单号:SO-17":                                   Complete,
+		"已支付":                                         Complete,
+		"name=张三&orderId=17":                          Complete,
 		"count=3&note=hello":                          Complete,
 	} {
 		if r := new(Scanner).Scan(stored(body, 0), Auto); r.State != want {
