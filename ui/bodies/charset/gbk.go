@@ -61,7 +61,8 @@ func hasOnlyShortRunes(b []byte) (found bool) {
 	return found
 }
 
-// isDamagedUTF8 reports whether b has more long UTF-8 sequences, such as Chinese characters, than invalid bytes.
+// isDamagedUTF8 reports whether b has more long UTF-8 sequences, such as Chinese characters, than invalid bytes. What is left of a
+// cut Chinese character does not count as invalid.
 func isDamagedUTF8(b []byte) bool {
 	long, invalid := 0, 0
 	for len(b) > 0 {
@@ -69,11 +70,30 @@ func isDamagedUTF8(b []byte) bool {
 		if size > 2 {
 			long++
 		} else if size == 1 && r == utf8.RuneError {
-			invalid++
+			if cut := cutLength(b); cut > 0 {
+				size = cut
+			} else {
+				invalid++
+			}
 		}
 		b = b[size:]
 	}
 	return long > invalid
+}
+
+// cutLength returns the number of bytes at the start of b that begin a Chinese character in UTF-8 and are followed by ASCII, or 0.
+func cutLength(b []byte) int {
+	if beginsChinese := 0xE4 <= b[0] && b[0] <= 0xE9; !beginsChinese {
+		return 0
+	}
+	n := 1
+	if len(b) > n && !utf8.RuneStart(b[n]) {
+		n++
+	}
+	if len(b) > n && b[n] < utf8.RuneSelf {
+		return n
+	}
+	return 0
 }
 
 // isWellFormed reports whether b consists of assigned characters, with no control characters other than tabs and line breaks.

@@ -30,9 +30,10 @@ func TestMatchGBK(t *testing.T) {
 		{Query{Text: "note"}, order, decodedOrder},
 		{Query{Text: "李"}, order, `{"buyer":"张三昞","note":"丄-1 李","n":7}`},
 		{Query{Text: "张四"}, order, ""},
-		{Query{Text: "湃"}, order, ""},                             // C5 C8, the middle of 张三
-		{Query{Text: "SO-1"}, "订\xe5\x8dSO-1", "订··SO-1"},         // cut UTF-8 that is valid GBK, where S is a second byte
-		{Query{Text: "A-1"}, zhangSan + shang + "-1", "·····A-1"}, // the price of that: the second byte of 丄 matches too
+		{Query{Text: "湃"}, order, ""},                     // C5 C8, the middle of 张三
+		{Query{Text: "SO-1"}, "订\xe5\x8dSO-1", "订··SO-1"}, // cut UTF-8 that is valid GBK, where S is a second byte
+		{Query{Condition: `text.contains("SO-1")`}, "订\xe5\x8dSO-1", "订··SO-1"},
+		{Query{Text: "A-1"}, zhangSan + shang + "-1", "·····A-1"}, // the encoding is a guess, so the second byte of 丄 matches too
 		{Query{Text: "，"}, zhangSan + "\xa3\xac", "张三，"},
 		{Query{Text: "堃喆"}, kunZhe, "堃喆"},
 		{Query{Text: "喆"}, kunZhe, "堃喆"},
