@@ -199,13 +199,13 @@ func checkedKeys(q *trail.UnfollowedQuery) expr.Predicate {
 
 // Unfollowed implements trail.Flows.
 func (s *Reader) Unfollowed(ctx context.Context, q trail.UnfollowedQuery, visit func(*trail.Message) error) error {
-	if q.ByID() {
-		return s.unfollowedIDs(ctx, &q, visit)
-	}
 	// The follow-ups may be newer than the range, so all rows must be in the store.
-	s, err := s.onlyStored().steady(ctx)
+	s, err := s.allStored(ctx)
 	if err != nil {
 		return err
+	}
+	if q.ByID() {
+		return s.unfollowedIDs(ctx, &q, visit)
 	}
 	checked := checkedKeys(&q)
 	isFollowed, err := s.hasFollowUp(ctx, &q.FollowUp, q.FromMicros, checked)

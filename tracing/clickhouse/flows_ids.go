@@ -149,7 +149,7 @@ func (s *Reader) StepShapes(ctx context.Context, from, to int64, topics []string
 		col.Appended.Min(&row.FirstMicros), col.Appended.Max(&row.AppendedMicros), expr.Count(&row.Count))
 }
 
-// unfollowedIDs is Unfollowed for a follow-up that involves business IDs.
+// unfollowedIDs is Unfollowed for a follow-up that involves business IDs. s must be steady.
 func (s *Reader) unfollowedIDs(ctx context.Context, q *trail.UnfollowedQuery, visit func(*trail.Message) error) error {
 	h := s.IDHasher()
 	if h == nil {
@@ -158,12 +158,8 @@ func (s *Reader) unfollowedIDs(ctx context.Context, q *trail.UnfollowedQuery, vi
 	isChecked := func(hash int64) bool {
 		return uint64(hash)%max(q.Parts, 1) == q.Part && (q.Hashes == nil || q.Hashes[hash])
 	}
-	s, err := s.onlyStored().steady(ctx) // as for keys
-	if err != nil {
-		return err
-	}
 	var followed, carried []int64
-	err = s.streamWithIDs(ctx, followUpRows(&q.FollowUp, q.FromMicros), briefFields, func(m *trail.Message) error {
+	err := s.streamWithIDs(ctx, followUpRows(&q.FollowUp, q.FromMicros), briefFields, func(m *trail.Message) error {
 		carried = q.Carried(carried[:0], m, h)
 		for _, hash := range carried {
 			if isChecked(hash) {

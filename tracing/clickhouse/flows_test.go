@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/tracing/recent/recenttest"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -149,5 +151,45 @@ func testTheSampleOfKeysIsTheSameInEveryTopic(t *testing.T, s *Reader) {
 				}
 			}
 		}
+	}
+}
+
+// The coverage includes the rows that a shipper still holds, so a follow-up among them must count.
+func TestAnUnwrittenFollowUpCounts(t *testing.T) {
+	booked := []trail.FlowStep{{Topic: "bookings"}}
+	for name, f := range map[string]trail.FollowUp{
+		"keys":         {In: booked},
+		"business IDs": {In: booked, Fields: []string{"orderSn"}, NextFields: []string{"orderSn"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := openPooled(t)
+			shipper := recenttest.New(s.WriterOf("broker-a"), 1, at, at+10*second)
+			for i, sent := range []struct {
+				topic, order string
+				at           int64
+			}{{"orders", "SN1", at}, {"orders", "SN2", at + 1}, {"bookings", "SN1", at + 20*second}} {
+				m := trail.Message{ID: fmt.Sprint("M", i), Topic: sent.topic, Broker: "broker-a", Position: int64(i + 1), AppendedMicros: sent.at}
+				if f.ByID() {
+					m.IDs = trail.IDSet{State: businessid.Complete, Fields: f.Fields, Hashes: []int64{testHasher.Hash(sent.order)},
+						Fingerprint: testHasher.Fingerprint()}
+				} else {
+					m.Keys = []string{sent.order}
+				}
+				shipper.Message(&trail.StoredMessage{Message: m})
+			}
+			if err := shipper.Start(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			s.SetHolders(shipper)
+			q := trail.UnfollowedQuery{Step: trail.FlowStep{Topic: "orders"}, FollowUp: f, FromMicros: at, ToMicros: at + second}
+			var stopped []string
+			err := s.Read(trail.Everything).Unfollowed(trail.Pin(t.Context()), q, func(m *trail.Message) error {
+				stopped = append(stopped, m.ID)
+				return nil
+			})
+			if err != nil || !slices.Equal(stopped, []string{"M1"}) {
+				t.Errorf("got %v, %v, want only M1", stopped, err)
+			}
+		})
 	}
 }

@@ -79,6 +79,19 @@ func (s *Reader) steady(ctx context.Context) (*Reader, error) {
 	return &r, err
 }
 
+// allStored returns a steady Reader that reads only the store, after the rows of the request's view have been written. Use it if the
+// caller concludes from the request's coverage that a row does not exist. A flush alone can leave out the newest rows.
+func (s *Reader) allStored(ctx context.Context) (*Reader, error) {
+	v, err := s.view(ctx)
+	if err == nil && s.memory == nil {
+		err = v.writeHeld(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.onlyStored().steady(ctx)
+}
+
 // nextView takes a new view for the current API request. If the new view may lack rows that the previous one had,
 // nextView keeps the previous one, because the request may already have reported its coverage.
 func (s *Reader) nextView(ctx context.Context) (*view, error) {
