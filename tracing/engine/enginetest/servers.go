@@ -43,9 +43,10 @@ const serverDirEnv, serverLibraryEnv = "CONTRAIL_TEST_SERVER_DIR", "CONTRAIL_TES
 
 // pair is two servers.
 type pair struct {
-	addrs [2]string
-	stops []func()
-	kills []func()
+	addrs  [2]string
+	relays [2]relay // through which the other server reaches each
+	stops  []func()
+	kills  []func()
 }
 
 var servers struct {
@@ -105,7 +106,10 @@ func NewMortalServers(t testing.TB) (addrs [2]string, kill func(server int)) {
 	if err := p.start(defaultMacros, ""); err != nil {
 		t.Fatal(err)
 	}
-	return p.addrs, func(server int) { p.kills[server]() }
+	return p.addrs, func(server int) {
+		p.relays[server].stop()
+		p.kills[server]()
+	}
 }
 
 const (
@@ -125,13 +129,24 @@ func (p *pair) start(settings [2]string, users string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
 	library, err := engine.FetchRelease(ctx, serverVersion, serverSHA512)
-	ports, failed := freePorts(4) // both HTTP ports, then both native ones
-	err = errors.Join(err, failed)
+	if err != nil {
+		return err
+	}
+	for i := range p.relays { // first, so that they do not take the servers' ports
+		if p.relays[i], err = newRelay(); err != nil {
+			return err
+		}
+		p.stops = append(p.stops, p.relays[i].stop)
+	}
+	ports, err := freePorts(4) // both HTTP ports, then both native ones
 	for i := 0; err == nil && i < len(p.addrs); i++ {
 		p.addrs[i] = fmt.Sprint("127.0.0.1:", ports[i])
+		go p.relays[i].serve(fmt.Sprint("127.0.0.1:", ports[2+i]))
+		shards := [2]int{p.relays[0].port(), p.relays[1].port()}
+		shards[i] = ports[2+i] // a server recognizes its own shard by the port
 		err = p.startServer(library, fmt.Sprintf(usersConfig, users), func(dir string) string {
-			return fmt.Sprintf(serverConfig, dir, ports[i], ports[2+i], settings[i], fmt.Sprintf(shardConfig, "127.0.0.1", ports[2]),
-				fmt.Sprintf(shardConfig, "127.0.0.1", ports[3]), fmt.Sprintf(shardConfig, "no..server", ports[3]))
+			return fmt.Sprintf(serverConfig, dir, ports[i], ports[2+i], settings[i], fmt.Sprintf(shardConfig, "127.0.0.1", shards[0]),
+				fmt.Sprintf(shardConfig, "127.0.0.1", shards[1]), fmt.Sprintf(shardConfig, "no..server", ports[3]))
 		})
 	}
 	for _, addr := range p.addrs {
