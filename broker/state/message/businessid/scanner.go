@@ -131,7 +131,7 @@ func (s *Scanner) scanBody(body []byte, truncated bool) {
 	case hasFields && truncated:
 		s.result.State = Limited
 	case !isJSON && !hasIDs && s.scanBare(text):
-		if mayBeSentence(text) {
+		if s.result.State == Complete && mayBeSentence(text) {
 			s.result.State = Unreadable
 		}
 	case !hasFields:
@@ -156,18 +156,21 @@ func hasOnlyFields(text []byte, hasIDs bool) bool {
 	if bytes.ContainsAny(text, " \t\r\n") {
 		return false
 	}
-	if isForm := bytes.IndexByte(text, '=') >= 0; isForm {
-		return true
-	}
-	_, afterFirstName, _ := bytes.Cut(text, []byte(":"))
-	return hasIDs && !mayBeSentence(afterFirstName)
+	beforeValues, _, isForm := bytes.Cut(text, []byte("="))
+	return (hasIDs || isForm) && !mayBeSentence(beforeValues)
 }
 
-// mayBeSentence reports whether a text without spaces may have a number among other words, as in Chinese. The index then has the
-// whole text, and a search for the number alone would miss it.
+// mayBeSentence reports whether a text without spaces may have a number among other words, as in Chinese. The index then has those
+// words and the number as one value, and a search for the number alone would miss it.
 func mayBeSentence(text []byte) bool {
-	isASCII := !slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf })
-	return !isASCII && slices.ContainsFunc(text, isDigit)
+	isSeparator := func(r rune) bool { return strings.ContainsRune(",|;:_", r) }
+	for value := range bytes.FieldsFuncSeq(text, isSeparator) {
+		isASCII := !slices.ContainsFunc(value, func(c byte) bool { return c >= utf8.RuneSelf })
+		if !isASCII && slices.ContainsFunc(value, isDigit) {
+			return true
+		}
+	}
+	return false
 }
 
 func isText(head []byte) bool {
