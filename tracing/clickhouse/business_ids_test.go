@@ -117,7 +117,7 @@ func TestUnindexedRanges(t *testing.T) {
 	old := open(t, o)
 	writeBodies(t, old, nil, start+5*second, order("orders"))
 	for _, view := range placesViews[2:] {
-		mustExec(t, old, "DROP VIEW %s.%s %s SYNC", o.Database, view, onCluster(&o))
+		mustExec(t, old, "DROP VIEW %s.%s %s", o.Database, view, onCluster(&o))
 	}
 	mustExec(t, old, "ALTER TABLE %s.places DELETE WHERE hash >= %d SETTINGS mutations_sync = 2", o.Database, stateMarks)
 	mustExec(t, old, "ALTER TABLE %s.messages DROP COLUMN id_hashes, DROP COLUMN id_shape SETTINGS alter_sync = 2", o.Database)
