@@ -149,7 +149,7 @@ func (s *Reader) StepShapes(ctx context.Context, from, to int64, topics []string
 		col.Appended.Min(&row.FirstMicros), col.Appended.Max(&row.AppendedMicros), expr.Count(&row.Count))
 }
 
-// unfollowedIDs is Unfollowed for a follow-up that involves business IDs. s must be steady.
+// unfollowedIDs is Unfollowed for a follow-up that involves business IDs. s must come from allStored.
 func (s *Reader) unfollowedIDs(ctx context.Context, q *trail.UnfollowedQuery, visit func(*trail.Message) error) error {
 	h := s.IDHasher()
 	if h == nil {

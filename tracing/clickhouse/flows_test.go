@@ -154,7 +154,7 @@ func testTheSampleOfKeysIsTheSameInEveryTopic(t *testing.T, s *Reader) {
 	}
 }
 
-// The coverage includes the rows that a shipper still holds, so a follow-up among them must count.
+// An order whose booking is still buffered in a shipper must not be reported as stopped.
 func TestAnUnwrittenFollowUpCounts(t *testing.T) {
 	booked := []trail.FlowStep{{Topic: "bookings"}}
 	for name, f := range map[string]trail.FollowUp{

@@ -79,8 +79,8 @@ func (s *Reader) steady(ctx context.Context) (*Reader, error) {
 	return &r, err
 }
 
-// allStored returns a steady Reader that reads only the store, after the rows of the request's view have been written. Use it if the
-// caller concludes from the request's coverage that a row does not exist. A flush alone can leave out the newest rows.
+// allStored writes the buffered rows of the request's view to ClickHouse, and returns a Reader with a fixed view of the stored rows.
+// Use it when a missing row is evidence: the request's coverage includes the buffered rows, and a flush alone can miss the newest ones.
 func (s *Reader) allStored(ctx context.Context) (*Reader, error) {
 	v, err := s.view(ctx)
 	if err == nil && s.memory == nil {

@@ -26,7 +26,7 @@ func Sample(t testing.TB, n int) (next func() bool) {
 const Turns = 8
 
 // InTurn skips a slow test unless the sample selects its turn, from 0 to Turns-1. CI must finish within 25 minutes
-// in every turn, so give a new test a turn that has time left.
+// in every turn, so add a new test to one of the faster turns.
 func InTurn(t testing.TB, turn int) {
 	t.Helper()
 	if i, sampled := draw(t, ""); sampled && i%Turns != turn {

@@ -194,7 +194,7 @@ func (t *Table) Topics(m Member, changed []catalog.Topic) error {
 	for _, c := range changed {
 		old, known := g.topics[c.Name]
 		if known && old.Equal(c) && c.ReadQueues+c.WriteQueues > 0 {
-			continue // a broker also announces a topic that was already as requested, which must not empty the cache of routes
+			continue // brokers also announce unchanged topics, which must not invalidate the route cache
 		}
 		g.version = DataVersion{}
 		t.changes++

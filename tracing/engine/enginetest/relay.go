@@ -7,8 +7,8 @@ import (
 
 // A relay forwards connections to a server's native port, and never resets them.
 //
-// chDB's listener aborts its process if an idle connection is reset. The other server resets one when it cancels a distributed query
-// whose result has already arrived.
+// chDB's listener aborts its process if an idle connection is reset. The other server occasionally resets one, probably when it cancels
+// a distributed query.
 type relay struct{ listener net.Listener }
 
 // newRelay listens on a free port of the loopback interface.

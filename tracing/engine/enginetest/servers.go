@@ -44,7 +44,7 @@ const serverDirEnv, serverLibraryEnv = "CONTRAIL_TEST_SERVER_DIR", "CONTRAIL_TES
 // pair is two servers.
 type pair struct {
 	addrs  [2]string
-	relays [2]relay // through which the other server reaches each
+	relays [2]relay // one in front of each server's native port
 	stops  []func()
 	kills  []func()
 }

@@ -61,8 +61,8 @@ func hasOnlyShortRunes(b []byte) (found bool) {
 	return found
 }
 
-// isDamagedUTF8 reports whether b has more long UTF-8 sequences, such as Chinese characters, than invalid bytes. What is left of a
-// cut Chinese character does not count as invalid.
+// isDamagedUTF8 reports whether b has more long UTF-8 sequences, such as Chinese characters, than invalid bytes. The remaining bytes
+// of a truncated Chinese character do not count as invalid.
 func isDamagedUTF8(b []byte) bool {
 	long, invalid := 0, 0
 	for len(b) > 0 {
@@ -81,7 +81,7 @@ func isDamagedUTF8(b []byte) bool {
 	return long > invalid
 }
 
-// cutLength returns the number of bytes at the start of b that begin a Chinese character in UTF-8 and are followed by ASCII, or 0.
+// cutLength returns the length of a truncated Chinese character in UTF-8 at the start of b, if ASCII follows it. Otherwise it returns 0.
 func cutLength(b []byte) int {
 	if beginsChinese := 0xE4 <= b[0] && b[0] <= 0xE9; !beginsChinese {
 		return 0
