@@ -4,6 +4,7 @@ import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
@@ -106,7 +107,7 @@ final class Chaos {
      * threads that take that many milliseconds for each message. The property "group" is appended to its group's name.
      */
     static void consume(String address, String prefix) throws Exception {
-        DefaultMQPushConsumer c = start(address, prefix);
+        DefaultMQPushConsumer c = start(() -> pushConsumer(address, prefix), DefaultMQPushConsumer::start, DefaultMQPushConsumer::shutdown);
         print("started");
         Thread stdinWatcher = watchStdin();
         while (stdinWatcher.isAlive()) {
@@ -119,12 +120,7 @@ final class Chaos {
 
     /** Is like consume, with a lite pull consumer. */
     static void poll(String address, String prefix) throws Exception {
-        DefaultLitePullConsumer c = new DefaultLitePullConsumer(prefix + "g-chaos" + System.getProperty("group", ""));
-        c.setNamesrvAddr(address);
-        c.setPollNameServerInterval(ROUTE_MILLIS);
-        c.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
-        c.subscribe(prefix + "chaos", "*");
-        c.start();
+        DefaultLitePullConsumer c = start(() -> liteConsumer(address, prefix), DefaultLitePullConsumer::start, DefaultLitePullConsumer::shutdown);
         print("started");
         Thread stdinWatcher = watchStdin();
         while (stdinWatcher.isAlive()) {
@@ -137,25 +133,41 @@ final class Chaos {
         c.shutdown();
     }
 
-    /** On a busy machine a cold JVM can miss the client's 3 s timeout for its first route, which makes start fail. */
-    private static DefaultMQPushConsumer start(String address, String prefix) throws Exception {
+    private interface Action<T> {
+        void run(T consumer) throws Exception;
+    }
+
+    /**
+     * Creates and starts a consumer, as often as the system property "starts" allows. On a busy machine a cold JVM can miss the
+     * client's 3 s timeout for its first route. The client then closes its connection, which makes the start fail.
+     */
+    private static <T> T start(Callable<T> create, Action<T> start, Action<T> shutdown) throws Exception {
         for (int attempt = 1; ; attempt++) {
-            DefaultMQPushConsumer c = create(address, prefix);
+            T c = create.call();
             try {
-                c.start();
+                start.run(c);
                 return c;
             } catch (IllegalStateException e) {
                 if (attempt == Integer.getInteger("starts", 5)) {
                     throw e;
                 }
                 e.printStackTrace();
-                c.shutdown();
+                shutdown.run(c);
                 Thread.sleep(1000);
             }
         }
     }
 
-    private static DefaultMQPushConsumer create(String address, String prefix) throws Exception {
+    private static DefaultLitePullConsumer liteConsumer(String address, String prefix) throws Exception {
+        DefaultLitePullConsumer c = new DefaultLitePullConsumer(prefix + "g-chaos" + System.getProperty("group", ""));
+        c.setNamesrvAddr(address);
+        c.setPollNameServerInterval(ROUTE_MILLIS);
+        c.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+        c.subscribe(prefix + "chaos", "*");
+        return c;
+    }
+
+    private static DefaultMQPushConsumer pushConsumer(String address, String prefix) throws Exception {
         DefaultMQPushConsumer c = new DefaultMQPushConsumer(prefix + "g-chaos" + System.getProperty("group", ""));
         c.setNamesrvAddr(address);
         c.setPollNameServerInterval(ROUTE_MILLIS);
