@@ -1,10 +1,12 @@
 package harness
 
 import (
+	"context"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -57,12 +59,28 @@ func StartClient(t testing.TB, command ...string) *Client {
 		close(c.exited)
 	}()
 	t.Cleanup(func() {
+		if t.Failed() && command[0] == "java" && !c.Exited() {
+			t.Logf("%s is still running:\n%s", c.cmd, mainThread(c.cmd.Process.Pid))
+		}
 		c.Kill()
 		if t.Failed() {
 			t.Logf("%s wrote:\n%s\n%s", c.cmd, tail(c.Output(), 1000), tail(readFile(c.stderr), 6000))
 		}
 	})
 	return c
+}
+
+// mainThread returns the stack of a Java program's main thread, which shows where a silent client is waiting.
+func mainThread(pid int) string {
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
+	threads, err := exec.CommandContext(ctx, "jstack", strconv.Itoa(pid)).Output()
+	if err != nil {
+		return "jstack: " + err.Error()
+	}
+	_, rest, _ := strings.Cut(string(threads), "\n\"main\" ")
+	stack, _, _ := strings.Cut(rest, "\n\n")
+	return "main " + stack
 }
 
 // RunClient runs a client program that must succeed, and returns its standard output.
