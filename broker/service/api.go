@@ -96,7 +96,8 @@ type PullRequest struct {
 	// recorded in the delivery journal.
 	Peek bool
 	// Follower lets a follower serve the pull while there is no leader. It reads its applied state,
-	// commits no offset, creates no group, and ends the long poll as soon as there is a leader.
+	// commits no offset, creates no group, and ends the long poll as soon as there is a leader. After a fork it may
+	// deliver nothing; see leavesToLeader.
 	Follower bool
 	// LeaderUnreachable, with Follower, means that a leader exists but is unreachable. The long poll then
 	// runs for its full duration.

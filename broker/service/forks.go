@@ -149,6 +149,22 @@ func (s *Offsets) checkFork(p *pull) {
 	}
 }
 
+// leavesToLeader reports whether this replica must deliver nothing to p, because it does not lead. After a fork, the leader would move
+// the consumer back: it cannot tell an offset that another replica has returned from one of the other log. A replica that knows of no
+// leader delivers anyway, so that consumers can read while the broker group has no majority.
+func (s *Offsets) leavesToLeader(p *pull) bool {
+	if len(s.store.Shard.Forks()) == 0 || p.req.Peek || p.req.Group == ToolsGroup {
+		return false
+	}
+	asLeader := !p.req.Follower && s.store.Leads()
+	if asLeader || s.store.Leader() == 0 {
+		return false
+	}
+	f := s.store.Shard.ForkFacts(p.key())
+	_, forkMatters := fork.Earliest(f.Points, f.Now, f.FirstPos, f.KeepFor)
+	return forkMatters
+}
+
 // confirmMove waits until the log records that p's consumer is moved. Otherwise the next leader would accept its old commits.
 func (s *Offsets) confirmMove(p *pull) {
 	if p.verdict.Action == fork.Move && s.saveForks(p.guard) != nil {

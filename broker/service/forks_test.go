@@ -494,3 +494,20 @@ func TestAPositionFromTheOtherLogNamesNoMessage(t *testing.T) {
 		}
 	})
 }
+
+// While leaders change, a follower serves pulls for a moment, and the new leader may already store messages.
+func TestAFollowerDoesNotMakeAConsumerGoBack(t *testing.T) {
+	withFork(t, func(f *forked) {
+		f.reads(pushPull(connect("a"), 10, 10))
+		f.reopen()
+		f.produce(1)
+		local := pushPull(connect("a"), 160, 10)
+		local.Follower, local.LeaderUnreachable = true, true
+		local.SysFlag, local.SuspendMillis = local.SysFlag|PullSuspend, 1000
+		f.expect(local, core.CodePullNotFound, 160)
+		f.expect(pushPull(connect("a"), 160, 10), core.CodeSuccess, 161)
+
+		local.Group = ToolsGroup // it is never moved back
+		f.expect(local, core.CodeSuccess, 161)
+	})
+}

@@ -197,6 +197,12 @@ func (s *Service) try(p *pull) *PullResult {
 		return r
 	}
 	switch {
+	case s.Offsets.leavesToLeader(p):
+		if lostLeadership := !p.req.Follower; lostLeadership {
+			p.due = true // the client's next pull is relayed
+		}
+		p.gated = true
+		return s.noMessages(p, r)
 	case p.verdict.Action == fork.Wait, s.beingRemoved() && !p.req.Peek:
 		p.gated = true
 		return s.noMessages(p, r)
