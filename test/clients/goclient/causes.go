@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/apache/rocketmq-client-go/v2/admin"
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
@@ -44,4 +45,22 @@ func (s suite) causes() {
 	must(c.Start(), "start consumer")
 	defer c.Shutdown()
 	await("all payments", func() bool { return seen.size() == payments })
+	// The client reports a failure after the listener has returned, and a shutdown drops the reports that it has not sent yet.
+	s.awaitDeadLetters("g-causes", payments/3)
+}
+
+// awaitDeadLetters waits until a group has n dead letters with different bodies.
+func (s suite) awaitDeadLetters(group string, n int) {
+	topic := "%DLQ%" + s.prefix + group
+	a, err := admin.NewAdmin(admin.WithResolver(primitive.NewPassthroughResolver(s.servers())), admin.WithCredentials(credentials()))
+	must(err, "new admin")
+	defer a.Close()
+	await("the dead-letter topic", func() bool { // a consumer sees only the topics that exist when it starts
+		_, err := a.FetchPublishMessageQueues(context.Background(), topic)
+		return err == nil
+	})
+	dead := newBag()
+	c := s.consumer(group+"-dead", group+"-dead", topic, "*", consumer.Clustering, dead)
+	defer c.Shutdown()
+	await("the dead letters", func() bool { return dead.size() == n })
 }
