@@ -95,13 +95,22 @@ func (f *idFixture) send(topic, id, body string, more ...string) {
 		"bornTimestamp", strconv.FormatInt(time.Now().UnixMilli(), 10), "properties", string(properties))
 }
 
-// want checks the status of a response to the super user, and that it has some texts.
+// want checks the status of a response to the super user, and that it has some texts. It asks again while an unexpected response
+// says that the trail is behind, as it can be on a busy machine.
 func (f *idFixture) want(status int, line string, texts ...string) {
 	f.t.Helper()
-	got, body := f.request("admin", line)
-	if got != status || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
-		f.t.Errorf("%s: got status %d and %.1500s\nwant %d and %q", line, got, body, status, texts)
-	}
+	testenv.Await(f.t, "the trail to catch up", func() error {
+		got, body := f.request("admin", line)
+		if got == status && !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
+			return nil
+		}
+		err := fmt.Errorf("%s: got status %d and %.1500s\nwant %d and %q", line, got, body, status, texts)
+		if strings.Contains(body, "newer records are not stored yet") {
+			return err
+		}
+		f.t.Error(err)
+		return nil
+	})
 }
 
 // wantStops checks the messages of a journey, each as its ID and its field.
