@@ -145,6 +145,7 @@ func restart(t *testing.T, p *project) {
 		}
 		if round == 1 {
 			node.kill()
+			p.sweep() // before the next round, whose node deletes the directory if it is old enough
 			continue
 		}
 		node.pressCtrlC()
@@ -153,7 +154,6 @@ func restart(t *testing.T, p *project) {
 	if segments, _ := filepath.Glob(filepath.Join(p.dir, "数据 目录/*/log/*.seg")); len(segments) < 3 {
 		t.Errorf("the log has the segments %v, want at least three", segments)
 	}
-	p.sweep()
 }
 
 func secrets(t *testing.T, p *project) {
