@@ -70,7 +70,7 @@ func StartClient(t testing.TB, command ...string) *Client {
 	return c
 }
 
-// mainThread returns the stack of a Java program's main thread, which shows where a silent client is waiting.
+// mainThread returns the stack of a Java program's main thread, which shows where the program is waiting.
 func mainThread(pid int) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()

@@ -50,8 +50,8 @@ import (
 //   - Too many requests are in flight. The relay responds with SYSTEM_BUSY.
 //
 // Pulls do not fail in these ways. They are served from this replica's applied state instead, which
-// holds only committed messages, and do not commit an offset. After a fork they get messages only
-// while this replica knows of no leader.
+// holds only committed messages, and do not commit an offset. After a forced promotion or a restore,
+// they get messages only while this replica knows of no leader.
 //
 // When a client with a relayed pull or pop disconnects, the leader is notified (see
 // relayedClientGone). A response that is already in transit is dropped. As with any broken
