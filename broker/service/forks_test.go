@@ -2,11 +2,13 @@ package service
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/fork"
@@ -509,5 +511,41 @@ func TestAFollowerDoesNotMakeAConsumerGoBack(t *testing.T) {
 
 		local.Group = ToolsGroup // it is never moved back
 		f.expect(local, core.CodeSuccess, 161)
+	})
+}
+
+// A pull can be accepted by the leader, and served after another replica has taken over and stored a message.
+func TestAFormerLeaderDoesNotMakeAConsumerGoBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disks := [3]*vfs.Mem{vfs.NewMem(), vfs.NewMem(), vfs.NewMem()}
+		leader, replicas := openTrio(t, disks, shard.Epoch{})
+		sendAndConsume(t, leader, 10)
+		point := fork.Point{Pos: leader.Shard().Log().EndPos(), Micros: time.Now().UnixMicro()}
+		closeAll(replicas)
+
+		leader, replicas = openTrio(t, disks, shard.Epoch{Forced: []fork.Point{point}})
+		defer closeAll(replicas)
+		former := &forked{Service: leader, t: t}
+		former.produce(150)
+		former.reads(pushPull(connect("a"), 10, 10))
+		synctest.Wait() // the record that the consumer has started in this log is saved in the background
+
+		other := slices.IndexFunc(replicas, func(s *Service) bool { return s != leader })
+		leader.Shard().Transfer(uint64(other + 1))
+		time.Sleep(5 * time.Second)
+		current := &forked{Service: replicas[other], t: t}
+		current.produce(1)
+		time.Sleep(time.Second)
+		if end := former.Shard().Log().EndPos(); end != current.Shard().Log().EndPos() {
+			t.Fatalf("the former leader is behind, at %d", end)
+		}
+
+		late, started := pushPull(connect("a"), 160, 10), time.Now()
+		late.SysFlag, late.SuspendMillis = late.SysFlag|PullSuspend, 15_000
+		former.expect(late, core.CodePullNotFound, 160)
+		if waited := time.Since(started); waited > 0 {
+			t.Errorf("the former leader held the pull for %v", waited)
+		}
+		current.expect(pushPull(connect("a"), 160, 10), core.CodeSuccess, 161)
 	})
 }

@@ -2,12 +2,15 @@ package service
 
 import (
 	"context"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -94,5 +97,42 @@ func TestUncertainOutcomeIsReported(t *testing.T) {
 	}
 	if err := s.store.Reject(shard.ErrNotLeader); err.Code != core.CodeServiceNotAvailable || !err.NotLeader() {
 		t.Fatalf("%v", err)
+	}
+}
+
+// openTrio opens a broker group with one replica on each disk, and waits for its leader. Call it inside synctest.Test.
+func openTrio(t *testing.T, disks [3]*vfs.Mem, epoch shard.Epoch) (leader *Service, all []*Service) {
+	var replicas [3]atomic.Pointer[Service]
+	deliver := func(messages []*pb.Message) {
+		for _, m := range messages {
+			if to := replicas[m.GetTo()-1].Load(); to != nil {
+				to.Shard().Receive(proto.CloneOf(m))
+			}
+		}
+	}
+	for i, disk := range disks {
+		s := open(t, disk, "log", func(o *core.Options) {
+			o.MemberID, o.Voters, o.Send, o.Epoch = uint64(i+1), []uint64{1, 2, 3}, deliver, epoch
+			o.PeerMessage = func(to uint64, kind shard.PeerMessageKind, body []byte) {
+				if peer := replicas[to-1].Load(); peer != nil {
+					peer.Shard().PeerMessage(uint64(i+1), kind, slices.Clone(body))
+				}
+			}
+		})
+		replicas[i].Store(s)
+		all = append(all, s)
+	}
+	time.Sleep(time.Minute)
+	i := slices.IndexFunc(all, (*Service).Leads)
+	if i < 0 {
+		closeAll(all)
+		t.Fatal("no leader")
+	}
+	return all[i], all
+}
+
+func closeAll(replicas []*Service) {
+	for _, s := range replicas {
+		s.Close()
 	}
 }
