@@ -95,35 +95,50 @@ func (f *idFixture) send(topic, id, body string, more ...string) {
 		"bornTimestamp", strconv.FormatInt(time.Now().UnixMilli(), 10), "properties", string(properties))
 }
 
-// want checks the status of a response to the super user, and that it has some texts. It asks again while an unexpected response
-// says that the trail is behind, as it can be on a busy machine.
+// expect reports the error that check returns. It first checks again for as long as the unexpected response says that the trail is
+// behind, as it can be on a busy machine.
+func (f *idFixture) expect(check func() (response string, err error)) {
+	f.t.Helper()
+	var wrong error
+	testenv.Await(f.t, "the trail to catch up", func() error {
+		var response string
+		response, wrong = check()
+		if strings.Contains(response, "newer records are not stored yet") {
+			return wrong
+		}
+		return nil
+	})
+	if wrong != nil {
+		f.t.Error(wrong)
+	}
+}
+
+// want checks the status of a response to the super user, and that it has some texts.
 func (f *idFixture) want(status int, line string, texts ...string) {
 	f.t.Helper()
-	testenv.Await(f.t, "the trail to catch up", func() error {
+	f.expect(func() (string, error) {
 		got, body := f.request("admin", line)
-		if got == status && !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
-			return nil
+		if got != status || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
+			return body, fmt.Errorf("%s: got status %d and %.1500s\nwant %d and %q", line, got, body, status, texts)
 		}
-		err := fmt.Errorf("%s: got status %d and %.1500s\nwant %d and %q", line, got, body, status, texts)
-		if strings.Contains(body, "newer records are not stored yet") {
-			return err
-		}
-		f.t.Error(err)
-		return nil
+		return body, nil
 	})
 }
 
 // wantStops checks the messages of a journey, each as its ID and its field.
-func (f *idFixture) wantStops(path string, want ...string) api.KeyJourney {
+func (f *idFixture) wantStops(path string, want ...string) (j api.KeyJourney) {
 	f.t.Helper()
-	j := call[api.KeyJourney](f.teamFixture, "admin", path)
-	var got []string
-	for _, s := range j.Stops {
-		got = append(got, s.ID+" "+s.Field)
-	}
-	if !slices.Equal(got, want) {
-		f.t.Errorf("%s: got %q, want %q; %s", path, got, want, j.Reason)
-	}
+	f.expect(func() (string, error) {
+		j = call[api.KeyJourney](f.teamFixture, "admin", path)
+		var got []string
+		for _, s := range j.Stops {
+			got = append(got, s.ID+" "+s.Field)
+		}
+		if !slices.Equal(got, want) {
+			return j.Reason, fmt.Errorf("%s: got %q, want %q; %s", path, got, want, j.Reason)
+		}
+		return j.Reason, nil
+	})
 	return j
 }
 
