@@ -74,13 +74,18 @@ func testRepair(t *testing.T, keyless bool) {
 		return nil
 	})
 	var list api.StoppedKeys
-	if err := harness.API(node.Console, "/flows/stopped?topic=paid&next=booked&group=booking", &list); err != nil {
-		t.Fatal(err)
-	}
-	hasLateKeys := slices.ContainsFunc(list.Reasons, func(r flows.Reason) bool { return r.Reason == flows.Underway && r.Keys > 150 })
-	if list.Matching != dropped || !hasLateKeys || list.Replay == nil || list.ReplayNeedsCheck {
-		t.Fatalf("%d were dropped, and the list has %+v and %+v", dropped, list.Reasons, list.Notes)
-	}
+	// The late orders pile up more slowly on a busy machine. The dropped ones must be right in every response.
+	testenv.Await(t, "more than 150 late orders", func() error {
+		list = api.StoppedKeys{}
+		if err := harness.API(node.Console, "/flows/stopped?topic=paid&next=booked&group=booking", &list); err != nil {
+			t.Fatal(err)
+		}
+		if list.Matching != dropped || list.Replay == nil || list.ReplayNeedsCheck {
+			t.Fatalf("%d were dropped, and the list has %+v and %+v", dropped, list.Reasons, list.Notes)
+		}
+		hasLateKeys := slices.ContainsFunc(list.Reasons, func(r flows.Reason) bool { return r.Reason == flows.Underway && r.Keys > 150 })
+		return harness.Unless(hasLateKeys, "the list has %+v", list.Reasons)
+	})
 
 	// This range has the late orders too.
 	harness.Contrail(t, "replay", "start", "booking", "--topic", "paid", "--next", "booked", "--id-field", list.Replay.IDField, "--from", "1h",
