@@ -16,4 +16,9 @@
       <shard><replica><host>no..server</host><port>9000</port></replica></shard>
     </degraded>
   </remote_servers>
+  <!--
+    Tests drop tables that have expired rows. If the merge that deletes them is still queued, ClickHouse never frees its slot
+    (pull request 111925). With the default of two slots, later tests would then wait in vain for their rows to expire.
+  -->
+  <merge_tree><max_number_of_merges_with_ttl_in_pool>1000</max_number_of_merges_with_ttl_in_pool></merge_tree>
 </clickhouse>
