@@ -13,7 +13,7 @@ export default defineConfig({
     license: { fileName: 'licenses.md' },
     target: 'es2022',
     assetsInlineLimit: 0,
-    chunkSizeWarningLimit: 1500,
+    chunkSizeWarningLimit: 1600,
     reportCompressedSize: true,
   },
 })

@@ -1,11 +1,17 @@
 // The shared table. It uses TanStack Table for sorting and filtering and TanStack Virtual for
 // rendering, and supports j/k navigation.
 import {
-  getCoreRowModel,
-  getFilteredRowModel,
-  getSortedRowModel,
-  useReactTable,
+  columnFilteringFeature,
+  createFilteredRowModel,
+  createSortedRowModel,
+  filterFn_includesString,
+  globalFilteringFeature,
+  rowSortingFeature,
+  sortFn_basic,
+  tableFeatures,
+  useTable,
   type ColumnDef,
+  type RowData,
   type SortingState,
 } from '@tanstack/react-table'
 import { useVirtualizer } from '@tanstack/react-virtual'
@@ -53,12 +59,20 @@ export type TableProps<R> = {
 const height = 32
 const headerHeight = 30
 
+const features = tableFeatures({
+  rowSortingFeature,
+  columnFilteringFeature,
+  globalFilteringFeature,
+  sortedRowModel: createSortedRowModel(),
+  filteredRowModel: createFilteredRowModel(),
+})
+
 export function parseSort(text: string): SortingState {
   const [id, direction] = text.split('.')
   return id ? [{ id, desc: direction === 'desc' }] : []
 }
 
-function useTable<R>(p: TableProps<R>) {
+function useTableState<R extends RowData>(p: TableProps<R>) {
   const [params, set] = useUrl()
   const sortText = params.sort ?? p.sort ?? ''
   // Memoized because TanStack Table sorts again whenever the array's identity changes.
@@ -68,23 +82,23 @@ function useTable<R>(p: TableProps<R>) {
     () => p.columns.filter((c) => (cols ? cols.split(',').includes(c.id) : !c.hidden)),
     [p.columns, cols],
   )
-  const defs = useMemo<ColumnDef<R, string | number>[]>(
+  const defs = useMemo<ColumnDef<typeof features, R>[]>(
     () =>
       p.columns.map((c) => ({
         id: c.id,
         accessorFn: c.value,
         enableSorting: !c.unsortable,
-        sortingFn: 'basic',
+        sortFn: sortFn_basic,
         sortDescFirst: !!(c.right || c.worstFirst),
-        filterFn: 'includesString',
       })),
     [p.columns],
   )
-  const table = useReactTable<R>({
+  const table = useTable({
+    features,
     data: p.rows,
     columns: defs,
     state: { sorting, globalFilter: p.filter ?? '' },
-    globalFilterFn: 'includesString',
+    globalFilterFn: filterFn_includesString,
     getColumnCanGlobalFilter: () => true,
     getRowId: p.rowKey,
     autoResetAll: false,
@@ -94,9 +108,6 @@ function useTable<R>(p: TableProps<R>) {
       const next = typeof update === 'function' ? update(sorting) : update
       set({ sort: next[0] ? `${next[0].id}.${next[0].desc ? 'desc' : 'asc'}` : undefined, page: undefined })
     },
-    getCoreRowModel: getCoreRowModel(),
-    getSortedRowModel: getSortedRowModel(),
-    getFilteredRowModel: getFilteredRowModel(),
   })
   return { table, visible, sorting, set }
 }
@@ -110,8 +121,8 @@ function scrollToRow(box: HTMLDivElement | null, i: number) {
   else if (top + height > box.scrollTop + visibleHeight) box.scrollTop = top + height - visibleHeight
 }
 
-export function Table<R>(p: TableProps<R>) {
-  const { table, visible, sorting, set } = useTable(p)
+export function Table<R extends RowData>(p: TableProps<R>) {
+  const { table, visible, sorting, set } = useTableState(p)
   const rows = table.getRowModel().rows
   const box = useRef<HTMLDivElement>(null)
   const id = useId()
@@ -200,7 +211,12 @@ export function Table<R>(p: TableProps<R>) {
         aria-activedescendant={active >= 0 && items.some((v) => v.index === active) ? `${id}${active}` : undefined}
       >
         <div className="vt-in" role="presentation">
-          <TableHeader table={table} columns={visible} grid={grid} sorting={sorting} />
+          <TableHeader
+            columns={visible}
+            grid={grid}
+            sorting={sorting}
+            onSort={(column) => table.getColumn(column)?.toggleSorting()}
+          />
           <div className="vt-body" role="rowgroup" style={{ height: virtual.getTotalSize(), position: 'relative' }}>
             {items.map((v) => (
               <Row
@@ -274,13 +290,13 @@ const Row = memo(function Row({ id, index, data, columns, grid, active, onClick 
 })
 
 type TableHeaderProps<R> = {
-  table: ReturnType<typeof useReactTable<R>>
   columns: Column<R>[]
   grid: string
   sorting: SortingState
+  onSort: (column: string) => void
 }
 
-function TableHeader<R>({ table, columns, grid, sorting }: TableHeaderProps<R>) {
+function TableHeader<R>({ columns, grid, sorting, onSort }: TableHeaderProps<R>) {
   const t = useT()
   const direction = (id: string) => (sorting[0]?.id === id ? (sorting[0].desc ? 'descending' : 'ascending') : undefined)
   return (
@@ -296,12 +312,7 @@ function TableHeader<R>({ table, columns, grid, sorting }: TableHeaderProps<R>) 
             {c.unsortable ? (
               c.label
             ) : (
-              <button
-                type="button"
-                className="cut"
-                onClick={() => table.getColumn(c.id)?.toggleSorting()}
-                title={c.label}
-              >
+              <button type="button" className="cut" onClick={() => onSort(c.id)} title={c.label}>
                 {c.label}
                 {direction(c.id) && (
                   <span aria-label={direction(c.id) === 'descending' ? t.sortedDown : t.sortedUp} role="img">
