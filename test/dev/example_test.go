@@ -16,7 +16,7 @@ import (
 
 // example copies the manual's Spring Boot project, so that its build leaves nothing in the repository.
 func example(t testing.TB) string {
-	harness.Need(t, "mvn", "maven")
+	harness.Need(t, "mvn")
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("../../docs/examples/spring-boot")); err != nil {
 		t.Fatal(err)

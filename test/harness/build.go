@@ -63,7 +63,7 @@ func LastRelease(t testing.TB) string {
 // RaceBinary returns the path of the contrail program built with the race detector.
 func RaceBinary(t testing.TB) string {
 	t.Helper()
-	Need(t, "gcc", "gcc")
+	Need(t, "gcc")
 	return buildOnce(t, "contrail-race", func() (string, error) {
 		return goBuild("contrail-race", ".", "-race", "./cmd/contrail")
 	})
@@ -120,8 +120,8 @@ type JavaProject struct {
 // Java compiles the Maven project in test/clients/dir against a version of its RocketMQ client.
 func Java(t testing.TB, dir, version string) JavaProject {
 	t.Helper()
-	Need(t, "java", "default-jdk-headless")
-	Need(t, "mvn", "maven")
+	Need(t, "javac")
+	Need(t, "mvn")
 	out := cached(t, dir, version, func(source, out string) error {
 		return runIn(source, "mvn", "-q", "-B", "-Dbuild.out="+out, "-Drocketmq.version="+version, "compile")
 	})
@@ -138,7 +138,7 @@ func (j JavaProject) Command(t testing.TB, args ...string) []string {
 // NodeClient installs the Node.js client and returns the command line that runs its suite.
 func NodeClient(t testing.TB) []string {
 	t.Helper()
-	Need(t, "npm", "npm")
+	Need(t, "npm")
 	out := cached(t, "grpcnode", "locked", func(source, out string) error {
 		if err := os.CopyFS(out, os.DirFS(source)); err != nil {
 			return err
@@ -157,10 +157,10 @@ func CPPClient(t testing.TB) []string { return pythonSuite(t, "cpp") }
 
 func pythonSuite(t testing.TB, dir string) []string {
 	t.Helper()
-	Need(t, "python3", "python3-venv")
+	Need(t, "python3")
 	out := cached(t, dir, "locked", func(source, out string) error {
 		if err := runIn(source, "python3", "-m", "venv", out); err != nil {
-			return fmt.Errorf("is the package python3-venv installed? %w", err)
+			return err
 		}
 		return runIn(source, filepath.Join(out, "bin", "pip"), "install", "-q", "--disable-pip-version-check",
 			"-r", "requirements.txt")
@@ -171,9 +171,7 @@ func pythonSuite(t testing.TB, dir string) []string {
 // RustClient compiles the Rust client's suite and returns its path.
 func RustClient(t testing.TB) string {
 	t.Helper()
-	if _, err := exec.LookPath("cargo"); err != nil {
-		t.Fatal("cargo is missing: install a current Rust toolchain with rustup")
-	}
+	Need(t, "cargo")
 	out := cached(t, "grpcrust", "locked", func(source, out string) error {
 		return runIn(source, "cargo", "build", "--quiet", "--locked", "--target-dir", out)
 	})

@@ -6,17 +6,22 @@ import (
 	"io"
 	"net/http"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 )
 
-// Need fails the test if tool is not installed. pkg is the Debian package that provides it.
-func Need(t testing.TB, tool, pkg string) {
+// Need fails the test if a tool is missing or too old, and says how to install it.
+func Need(t testing.TB, tool string) {
 	t.Helper()
-	if _, err := exec.LookPath(tool); err != nil {
-		t.Fatalf("%s is missing: install the Debian package %s, or run `make test-deps` as root", tool, pkg)
-	}
+	buildOnce(t, "with "+tool, func() (string, error) {
+		advice, err := exec.Command(filepath.Join(root(), "test/scripts/deps.sh"), "need", tool).CombinedOutput()
+		if err != nil {
+			return "", fmt.Errorf("%w: %s", err, advice)
+		}
+		return tool, nil
+	})
 }
 
 // Run runs a command that must succeed, and returns its combined output.

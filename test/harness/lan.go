@@ -26,9 +26,9 @@ func newLan(t testing.TB) *Lan {
 	if os.Getuid() != 0 {
 		t.Fatal("this test creates network namespaces and must run as root")
 	}
-	Need(t, "ip", "iproute2")
-	Need(t, "tc", "iproute2")
-	Need(t, "nft", "nftables")
+	Need(t, "ip")
+	Need(t, "tc")
+	Need(t, "nft")
 	k := (os.Getpid() + int(lans.Add(1))*13) % 250
 	l := &Lan{t: t, prefix: fmt.Sprintf("cq%d", k), net: fmt.Sprintf("10.77.%d", k)}
 	Run(t, "ip", "link", "add", l.prefix+"br", "type", "bridge")

@@ -40,11 +40,9 @@ const Queues = 4
 func (l *Load) Run(stop chan struct{}) {
 	var wg sync.WaitGroup
 	for i := range l.Conns {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			l.conn(i, stop)
-		}()
+		})
 	}
 	wg.Wait()
 }

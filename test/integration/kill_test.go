@@ -201,7 +201,7 @@ func TestEngineKilledUnderLoad(t *testing.T) {
 // engineOf returns the process ID of a node's engine.
 func engineOf(t *testing.T, parent int) int {
 	t.Helper()
-	harness.Need(t, "pgrep", "procps")
+	harness.Need(t, "pgrep")
 	for end := time.Now().Add(testenv.Timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		out, err := exec.Command("pgrep", "-P", strconv.Itoa(parent)).Output()
 		if err != nil {

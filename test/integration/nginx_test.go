@@ -38,7 +38,7 @@ http {
 // nginx closes a client's idle telemetry stream every 60 seconds. The broker must keep renewing the lease of a message
 // that the client is still processing.
 func TestSlowPushConsumerBehindNginx(t *testing.T) {
-	harness.Need(t, "nginx", "nginx")
+	harness.Need(t, "nginx")
 	client := harness.GoClient(t, "grpcclient")
 	t.Parallel()
 	p := harness.Start(t, harness.Options{Trail: "embedded"})

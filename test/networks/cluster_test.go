@@ -20,7 +20,7 @@ var admin = wire.Credentials{AccessKey: "admin", SecretKey: secret}
 // startCluster starts three nodes behind HAProxy, whose ports 9877 to 9880 are mapped from 30877 to 30880. The user
 // "outside" has permissions only at the router's address, so it depends on the PROXY protocol.
 func startCluster(t *testing.T, haproxyConfig func(*harness.Lan) string) (c *harness.Cluster, laptop host) {
-	harness.Need(t, "haproxy", "haproxy")
+	harness.Need(t, "haproxy")
 	secretFile := writeFile(t, "secret", secret)
 	c = harness.StartCluster(t, harness.ClusterOptions{Namespaces: true, Trail: "embedded", As: admin, Extra: fmt.Sprintf(`
 access: {mode: enforce, secretFile: %s}

@@ -29,7 +29,7 @@ func mountDisk(t *testing.T, kind, dir string, mib int) {
 	if kind == "tmpfs" {
 		harness.Run(t, "mount", "-t", kind, "-o", "size="+size, kind, dir)
 	} else {
-		harness.Need(t, "mkfs.ext4", "e2fsprogs")
+		harness.Need(t, "mkfs.ext4")
 		image := filepath.Join(t.TempDir(), "image")
 		harness.Run(t, "mkfs.ext4", "-q", "-b", "4096", "-m", "0", image, size) // root gets no extra blocks
 		harness.Run(t, "mount", "-o", "loop", image, dir)

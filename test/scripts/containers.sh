@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 helm=${HELM:-helm} compose=${COMPOSE:-docker-compose}
 export COMPOSE=$compose
-test/scripts/deps.sh need root helm kube-apiserver kubectl etcd docker-compose python3-venv openssl ip haproxy
+test/scripts/deps.sh need root helm kube-apiserver kubectl etcd docker-compose python3 openssl ip haproxy
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 python3 -m venv "$work/python" && "$work/python/bin/pip" install -q kubernetes-validate==1.37.0

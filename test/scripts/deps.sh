@@ -8,7 +8,7 @@
 set -euo pipefail
 
 test_tools=(go node npm)
-integration_tools=("${test_tools[@]}" gcc libc6-dev javac mvn python3-venv chromium cjk-fonts prometheus promtool
+integration_tools=("${test_tools[@]}" gcc libc6-dev javac mvn python3 chromium cjk-fonts prometheus promtool
   prometheus-alertmanager amtool shellcheck curl pgrep)
 all_tools=("${integration_tools[@]}" root git ip nft mount mkfs.ext4 mkfs.btrfs mkfs.xfs openssl cargo helm kube-apiserver kubectl
   kube-controller-manager kube-proxy coredns etcd docker-compose weed nginx haproxy qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc arm64-binfmt cgroup-v1
@@ -17,15 +17,13 @@ all_tools=("${integration_tools[@]}" root git ip nft mount mkfs.ext4 mkfs.btrfs 
 # package prints the Debian package that provides a tool, or nothing if Debian has no suitable one.
 package() {
   case $1 in
-    root | go | node | npm | cargo | helm | kube-* | coredns | kubectl | etcd | docker-compose | weed | arm64-binfmt | cgroup-v1 | windows-jdk) ;;
-    javac) echo default-jdk-headless ;;
-    mvn) echo maven ;;
+    root | go | node | npm | javac | mvn | python3 | cargo | helm | kube-* | coredns | kubectl | etcd | docker-compose | weed | arm64-binfmt | cgroup-v1 | windows-jdk) ;;
     chromium) echo chromium-headless-shell ;;
     cjk-fonts) echo fonts-noto-cjk ;;
     promtool) echo prometheus ;;
     amtool) echo prometheus-alertmanager ;;
     pgrep) echo procps ;;
-    ip) echo iproute2 ;;
+    ip | tc) echo iproute2 ;;
     nft) echo nftables ;;
     mkfs.ext4) echo e2fsprogs ;;
     mkfs.btrfs) echo btrfs-progs ;;
@@ -53,8 +51,11 @@ conda_package() {
 advice() {
   case $1 in
     root) echo "run these tests as root" ;;
-    go) echo "install Go 1.26" ;;
-    node | npm) echo "install Node.js 20.19 or later" ;;
+    go) echo "install Go 1.27" ;;
+    node | npm) echo "install Node.js 26 or later" ;;
+    javac) echo "install JDK 25 or later" ;;
+    mvn) echo "install Maven 3.10 or later" ;;
+    python3) echo "install Python 3.15 or later, with its module venv" ;;
     arm64-binfmt) echo "run \`make test-deps TIER=all\` as root to register QEMU for arm64 programs" ;;
     cgroup-v1) echo "boot with systemd.unified_cgroup_hierarchy=0; the chaos tests limit disk, memory and CPU with it" ;;
     windows-jdk) echo "install micromamba, which downloads a JDK for Windows from conda-forge, or set WINDOWS_JDK to one" ;;
@@ -65,10 +66,22 @@ advice() {
   esac
 }
 
+# at_least VERSION COMMAND... succeeds if the first version number that the command prints is VERSION or a later one.
+at_least() {
+  local wanted=$1 printed
+  shift
+  printed=$("$@") || return 1
+  [[ $printed =~ [0-9]+(\.[0-9]+)* ]] || return 1
+  printf '%s\n' "$wanted" "${BASH_REMATCH[0]}" | sort --version-sort --check=quiet
+}
+
 present() {
   case $1 in
     root) [ "$(id -u)" = 0 ] ;;
-    python3-venv) python3 -c 'import venv, ensurepip' ;;
+    node) at_least 26 node --version ;;
+    javac) at_least 25 javac -version ;;
+    mvn) at_least 3.10 mvn --batch-mode --version ;;
+    python3) at_least 3.15 python3 --version && python3 -c 'import venv, ensurepip' ;;
     cjk-fonts) [ -n "$(fc-list :lang=zh)" ] ;;
     libc6-dev) [ -e /usr/include/stdlib.h ] ;;
     arm64-binfmt) [ -e /proc/sys/fs/binfmt_misc/qemu-aarch64 ] ;;

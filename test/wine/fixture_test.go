@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	jdkVersion   = "17"
-	mavenVersion = "3.9.9"
+	jdkVersion   = "21" // the example is compiled for this version
+	mavenVersion = "3.10.3"
 )
 
 // A machine is a Wine prefix with contrail.exe and a JDK.
@@ -79,9 +79,9 @@ func goForWindows(t *testing.T, args ...string) {
 }
 
 func newMachine(t *testing.T) *machine {
-	harness.Need(t, "wine", "wine")
-	harness.Need(t, "x86_64-w64-mingw32-ld", "binutils-mingw-w64-x86-64")
-	harness.Need(t, "javac", "default-jdk-headless")
+	harness.Need(t, "wine")
+	harness.Need(t, "x86_64-w64-mingw32-ld")
+	harness.Need(t, "javac")
 	m := &machine{prefix: t.TempDir(), contrail: filepath.Join(t.TempDir(), "程序 files", "contrail.exe")}
 	goForWindows(t, "build", "-o", m.contrail, "./cmd/contrail")
 	// The locale's name gives the machine the code page of a Chinese Windows, without which Java cannot open Chinese paths.

@@ -20,7 +20,7 @@ var example = os.DirFS("../../docs/examples/spring-boot")
 
 // TestDownloads fetches what TestWindows needs, so that that test can run without a network.
 func TestDownloads(t *testing.T) {
-	harness.Need(t, "mvn", "maven")
+	harness.Need(t, "mvn")
 	windowsJDK(t)
 	apacheMaven(t)
 	dir := t.TempDir()
@@ -191,6 +191,6 @@ func springExample(t *testing.T, p *project) {
 	home, err := os.UserHomeDir()
 	must(t, err)
 	output := p.start("dev", "--fast", "--strict", "--", "mvn", "-B", "-o", "test", "-Dmaven.repo.local="+onWindows(home+"/.m2/repository"),
-		"-Daether.enhancedLocalRepository.trackingFilename=none").finish(0) // whichever mirror they came from
+		"-Dmaven.compiler.release="+jdkVersion, "-Daether.enhancedLocalRepository.trackingFilename=none").finish(0) // whichever mirror they came from
 	mustMatch(t, output, `Tests run: 3, Failures: 0, Errors: 0, Skipped: 0`, `dead letters:\n +1 +payments in billing +order-3 `)
 }

@@ -3,7 +3,7 @@
 #
 # Starts Apache RocketMQ, NATS JetStream and Kafka with NODES (1 or 3) replicas and the durability ACK (fdatasync or
 # page-cache), and runs `contrail-bench table` against them with the other arguments. PEERS selects some of them, as in
-# PEERS="nats kafka". The first run downloads them into the cache directory. It needs Java 17, Maven and Linux.
+# PEERS="nats kafka". The first run downloads them into the cache directory. It needs Java 25, Maven and Linux.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 case "${1:-} ${2:-}" in
