@@ -33,7 +33,7 @@ TOOLENV     = env GOGC=off GOMEMLIMIT=1GiB
 GOTEST      = $(GO) test -toolexec 'nice $(TOOLENV)' -vet=off -timeout 30m
 GOBUILD     = @$(TOOLENV) GO=$(GO) deploy/build.sh $@
 GOVET       = $(TOOLENV) $(GO) vet
-STATICCHECK = $(TOOLENV) GOMEMLIMIT=2GiB $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.7.0
+STATICCHECK = $(TOOLENV) GOMEMLIMIT=2GiB $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 # `make` lists these targets in this order, and `make stages` the others.
 EVERYDAY := run cluster cluster-stop build dist test lint test-integration test-all clean stages

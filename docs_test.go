@@ -123,7 +123,7 @@ func TestPathsInTheDocsExist(t *testing.T) {
 				t.Errorf("%s: %s does not exist", path, span)
 			}
 		}
-		for _, word := range strings.Fields(strings.Join(append(spans, lines...), " ")) {
+		for word := range strings.FieldsSeq(strings.Join(append(spans, lines...), " ")) {
 			top, _, deeper := strings.Cut(strings.TrimPrefix(word, "./"), "/")
 			if deeper && inRepository(top) && !exists(word) {
 				t.Errorf("%s: %s does not exist", path, word)

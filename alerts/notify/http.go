@@ -92,8 +92,7 @@ func (o *Options) post(ctx context.Context, to string, body []byte, headers map[
 
 // withoutURL removes the URL, which may contain a secret, from an error.
 func withoutURL(err error) error {
-	var u *url.Error
-	if errors.As(err, &u) {
+	if u, ok := errors.AsType[*url.Error](err); ok {
 		return u.Err
 	}
 	return err

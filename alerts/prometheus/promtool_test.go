@@ -60,7 +60,7 @@ func TestShippedConfigurationIsValid(t *testing.T) {
 	tool(t, "promtool", "check", "config", filepath.Join(dir, "prometheus.yaml"))
 	tool(t, "amtool", "check-config", filepath.Join(dir, "alertmanager.yaml"))
 	for _, m := range regexp.MustCompile(`alarm=~?"([^"]+)"`).FindAllStringSubmatch(text["alertmanager.yaml"], -1) {
-		for _, id := range strings.Split(m[1], "|") {
+		for id := range strings.SplitSeq(m[1], "|") {
 			if !slices.ContainsFunc(rules.All(),
 				func(r rules.Rule) bool { return regexp.MustCompile("^(?:" + id + ")$").MatchString(r.ID) }) {
 				t.Errorf("alertmanager.yaml: no rule matches %s", id)

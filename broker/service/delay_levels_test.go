@@ -61,7 +61,7 @@ func wantDeliveredAt(t *testing.T, s *Service, topic string, offset, due int64) 
 
 func durations(t *testing.T, words string) (out []time.Duration) {
 	t.Helper()
-	for _, word := range strings.Fields(words) {
+	for word := range strings.FieldsSeq(words) {
 		d, err := time.ParseDuration(word)
 		if err != nil {
 			t.Fatal(err)

@@ -51,9 +51,7 @@ func (s *Service) led(st shard.Status) {
 
 func (s *Service) followLeader() {
 	l := &s.leads
-	s.store.Workers.Add(1)
-	go func() {
-		defer s.store.Workers.Done()
+	s.store.Workers.Go(func() {
 		retry := time.NewTimer(0) // the shard may have reported a change before this goroutine started
 		defer retry.Stop()
 		for {
@@ -67,7 +65,7 @@ func (s *Service) followLeader() {
 				retry.Reset(systemTopicsRetry)
 			}
 		}
-	}()
+	})
 }
 
 // handleLeaderChange releases long polls on a follower and creates the system topics on the leader.

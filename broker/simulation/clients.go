@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"strings"
 
@@ -98,9 +99,7 @@ func (c *client) produce() {
 		return
 	}
 	t := &try{c: c, m: m, life: m.generation, floor: map[queueKey]int64{}}
-	for q, off := range c.floor {
-		t.floor[q] = off
-	}
+	maps.Copy(t.floor, c.floor)
 	t.make(c.pick())
 	c.inflight[t] = true
 	m.shard.Submit(t.batch)

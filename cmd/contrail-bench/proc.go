@@ -59,7 +59,7 @@ func childrenOf(pid int) (ids []int) {
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
 	for _, list := range lists {
 		b, _ := os.ReadFile(list)
-		for _, child := range strings.Fields(string(b)) {
+		for child := range strings.FieldsSeq(string(b)) {
 			if id, err := strconv.Atoi(child); err == nil {
 				ids = append(ids, id)
 			}

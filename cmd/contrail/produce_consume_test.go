@@ -338,7 +338,7 @@ func TestProduceAndConsumeAcrossBrokerGroups(t *testing.T) {
 	register("broker-b", shells[1].addr)
 	at := []string{"--name-server", "127.0.0.1:1;" + names.Addr().String()}
 	s := shells[0]
-	for _, body := range strings.Split("abcdefghijklmnop", "") {
+	for body := range strings.SplitSeq("abcdefghijklmnop", "") {
 		s.ok(body+"\n", append(at, "produce", "shipments")...)
 		time.Sleep(2 * time.Millisecond) // messages of different broker groups are ordered only by time
 	}

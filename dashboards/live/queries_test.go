@@ -128,7 +128,7 @@ func (w *fixture) served() (served, error) {
 	for line := range strings.Lines(string(list)) {
 		if f := strings.Fields(line); slices.Contains(rare, f[0]) {
 			labels := map[string]string{"cluster": "DefaultCluster", "node_id": "", "namespace": "", "service": ""}
-			for _, l := range strings.Split(strings.Join(f[2:], ""), ",") { // some have none
+			for l := range strings.SplitSeq(strings.Join(f[2:], ""), ",") { // some have none
 				labels[l] = ""
 			}
 			out.add(f[0], labels)

@@ -240,7 +240,7 @@ func healthOf(n *harness.Node) (h Health) {
 		return h
 	}
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	for _, line := range strings.Split(string(status), "\n") {
+	for line := range strings.SplitSeq(string(status), "\n") {
 		if kb, ok := strings.CutPrefix(line, "VmRSS:"); ok {
 			_, _ = fmt.Sscanf(kb, "%d", &h.RSSMiB)
 			h.RSSMiB /= 1024
@@ -260,7 +260,7 @@ func (h Health) String() string { return fmt.Sprintf("%d MiB %d fd", h.RSSMiB, h
 // allowed text.
 func logErrors(n *harness.Node, since int, allowed ...string) (out []string) {
 	text := n.Log()
-	for _, line := range strings.Split(text[min(since, len(text)):], "\n") {
+	for line := range strings.SplitSeq(text[min(since, len(text)):], "\n") {
 		bad := slices.ContainsFunc([]string{"panic:", "fatal error:", "log-failed", "DATA RACE", "level=ERROR"},
 			func(w string) bool { return strings.Contains(line, w) })
 		if bad && !slices.ContainsFunc(allowed, func(w string) bool { return strings.Contains(line, w) }) &&

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -134,12 +135,8 @@ func (p *Producers) refresh(server int) bool {
 		return false
 	}
 	next := map[string]string{}
-	for g, a := range p.routes() {
-		next[g] = a
-	}
-	for g, a := range leaders {
-		next[g] = a
-	}
+	maps.Copy(next, p.routes())
+	maps.Copy(next, leaders)
 	p.route.Store(&next)
 	return true
 }

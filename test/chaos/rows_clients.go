@@ -316,8 +316,7 @@ func consumersComeAndGo(r *Round) {
 	var wg sync.WaitGroup
 	for q := range int64(harness.Queues) {
 		for _, group := range harness.Groups {
-			wg.Add(1)
-			go func() { defer wg.Done(); g.queue(group, q, stop) }()
+			wg.Go(func() { g.queue(group, q, stop) })
 		}
 	}
 	c := &crowd{r: r, stop: make(chan struct{})}

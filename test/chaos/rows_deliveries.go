@@ -54,9 +54,7 @@ func responsesLost(r *Round) {
 	stop := make(chan struct{})
 	var wg sync.WaitGroup
 	for w := range 8 {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			k := rpc.Client{Addr: proxy.Addr, Timeout: 200 * time.Millisecond}
 			defer k.Close()
 			for {
@@ -71,7 +69,7 @@ func responsesLost(r *Round) {
 				hist = append(hist, s)
 				mu.Unlock()
 			}
-		}()
+		})
 	}
 	for r.More(250 * time.Millisecond) {
 		proxy.DropResponses(true)
@@ -161,11 +159,9 @@ func failing(r *Round) {
 	stop := make(chan struct{})
 	var wg sync.WaitGroup
 	for q := range int64(harness.Queues) {
-		wg.Add(1)
-		go func() { defer wg.Done(); f.queue(topic, q, stop) }()
+		wg.Go(func() { f.queue(topic, q, stop) })
 	}
-	wg.Add(1)
-	go func() { defer wg.Done(); f.queue(service.RetryPrefix+f.group, 0, stop) }()
+	wg.Go(func() { f.queue(service.RetryPrefix+f.group, 0, stop) })
 	kills := 0
 	for hop := range int64(retries + 1) {
 		f.await(hop*messages + messages/2)

@@ -58,9 +58,7 @@ func (p *popper) fill(n int, base int64) {
 	addr := p.r.Leader(harness.Groups[0]).Brokers[harness.Groups[0]]
 	var wg sync.WaitGroup
 	for w := range conns {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			err := Pipeline(addr, n/conns, width, func(i int) (int32, []rpc.Field, []byte) {
 				k := base + int64(w*(n/conns)+i)
 				id := uniqID(p.r.Row.Number, k)
@@ -77,7 +75,7 @@ func (p *popper) fill(n int, base int64) {
 			if err != nil {
 				p.r.Fail("before the fault: %v", err)
 			}
-		}()
+		})
 	}
 	wg.Wait()
 }
@@ -140,7 +138,7 @@ func (p *popper) leasesOf(f *wire.Frame) (out []lease, err error) {
 	popTime, _ := f.Int("popTime", 0)
 	invisible, _ := f.Int("invisibleTime", 0)
 	starts := map[string]string{}
-	for _, info := range strings.Split(f.String("startOffsetInfo"), ";") {
+	for info := range strings.SplitSeq(f.String("startOffsetInfo"), ";") {
 		if w := strings.Fields(info); len(w) == 3 {
 			starts[w[0]+" "+w[1]] = w[2]
 		}
@@ -249,9 +247,7 @@ func leases(r *Round) {
 	var calm atomic.Bool
 	var wg sync.WaitGroup
 	for w := range 40 {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			c := r.Caller(harness.Groups[0], w)
 			defer c.Close()
 			for {
@@ -264,7 +260,7 @@ func leases(r *Round) {
 					time.Sleep(20 * time.Millisecond)
 				}
 			}
-		}()
+		})
 	}
 	kills := 0
 	for r.More(2 * time.Second) {
@@ -413,9 +409,7 @@ func (p *popper) popAll(most int, invisible time.Duration) (all []lease) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for w := range 12 {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			c := p.r.Caller(harness.Groups[0], w)
 			defer c.Close()
 			for nothing := 0; nothing < 40; {
@@ -434,7 +428,7 @@ func (p *popper) popAll(most int, invisible time.Duration) (all []lease) {
 					time.Sleep(25 * time.Millisecond)
 				}
 			}
-		}()
+		})
 	}
 	wg.Wait()
 	return all
@@ -455,9 +449,7 @@ func (p *popper) ackEach(all []lease) {
 	var wg sync.WaitGroup
 	for w := range conns {
 		from, to := len(all)*w/conns, len(all)*(w+1)/conns
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			some := all[from:to]
 			err := Pipeline(p.r.Nodes[w%3].Brokers[harness.Groups[0]], len(some), 100,
 				func(i int) (int32, []rpc.Field, []byte) { return wire.AckMessage, p.ackFields(&some[i]), nil },
@@ -465,7 +457,7 @@ func (p *popper) ackEach(all []lease) {
 			if err != nil {
 				p.r.Fail("acks after the change of leader: %v", err)
 			}
-		}()
+		})
 	}
 	wg.Wait()
 }

@@ -81,13 +81,11 @@ func (t *timers) park(n int, due int64, until time.Time, addr string) int {
 	var wg sync.WaitGroup
 	var acked atomic.Int64
 	for range conns {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			for left := n / conns; left > 0 && time.Now().Before(until); left -= width {
 				acked.Add(t.parkSome(min(left, width), due, addr))
 			}
-		}()
+		})
 	}
 	wg.Wait()
 	return int(acked.Load())
@@ -239,9 +237,7 @@ func cancelRace(r *Round) {
 	stop := make(chan struct{})
 	var wg sync.WaitGroup
 	for w := range 24 {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			c := r.Caller(harness.Groups[0], w)
 			defer c.Close()
 			for lead := time.Duration(0); ; {
@@ -252,7 +248,7 @@ func cancelRace(r *Round) {
 					lead = t.raceSome(c, 60, lead)
 				}
 			}
-		}()
+		})
 	}
 	kills := 0
 	for r.More(2 * time.Second) {

@@ -257,8 +257,7 @@ func orphans(r *Round) {
 	for more := true; more; generations++ {
 		var wg sync.WaitGroup
 		for w := range 8 {
-			wg.Add(1)
-			go func() { defer wg.Done(); t.generation(w, 40) }()
+			wg.Go(func() { t.generation(w, 40) })
 		}
 		if generations%2 == 1 {
 			if l := r.CurrentLeader(harness.Groups[0]); l != nil {
@@ -363,9 +362,7 @@ func contradicted(r *Round) {
 	var wg sync.WaitGroup
 	var ends, refused, foreign atomic.Int64
 	for w := range 6 {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			for {
 				select {
 				case <-stop:
@@ -374,7 +371,7 @@ func contradicted(r *Round) {
 					t.contradict(w, &ends, &refused, &foreign)
 				}
 			}
-		}()
+		})
 	}
 	kills := 0
 	for r.More(3 * time.Second) {
@@ -404,15 +401,13 @@ func (t *txnSet) contradict(w int, ends, refused, foreign *atomic.Int64) {
 	}
 	var wg sync.WaitGroup
 	for k := range 3 {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			c := t.r.Caller(harness.Groups[0], w+k)
 			defer c.Close()
 			for _, i := range rand.Perm(len(some)) {
 				t.end(c, some[i], ends, refused, foreign)
 			}
-		}()
+		})
 	}
 	wg.Wait()
 }

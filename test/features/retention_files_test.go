@@ -31,7 +31,7 @@ func (c *cluster) fillSegments() []string {
 	must(c.t, harness.Unless(len(segments) > 0, "found no segments"))
 	c.createTopic("filler")
 	for _, group := range harness.Groups {
-		for sent := 0; sent < 70; sent++ { // two segments
+		for range 70 { // two segments
 			testenv.Await(c.t, "a send", func() error {
 				f := c.call(group, wire.SendMessageV2, body, "a", "filler", "b", "filler", "e", 0, "f", 0, "g", 0, "h", 0)
 				return harness.Unless(f.Code == 0, "code %d %s", f.Code, f.Remark)

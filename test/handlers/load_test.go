@@ -64,7 +64,7 @@ func cpuOf(t testing.TB, pid string) (own, children time.Duration) {
 	lists, _ := filepath.Glob("/proc/" + pid + "/task/*/children")
 	for _, name := range lists {
 		list, _ := os.ReadFile(name)
-		for _, child := range strings.Fields(string(list)) {
+		for child := range strings.FieldsSeq(string(list)) {
 			its, below := cpuOf(t, child)
 			children += its + below
 		}

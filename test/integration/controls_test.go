@@ -83,7 +83,7 @@ func (w *watched) awaitDelivered(bodies string, groups ...string) {
 	w.t.Helper()
 	testenv.Await(w.t, "the deliveries", func() error {
 		for _, group := range groups {
-			for _, body := range strings.Fields(bodies) {
+			for body := range strings.FieldsSeq(bodies) {
 				if line := group + " got " + body + " attempt 1\n"; !strings.Contains(w.output(), line) {
 					return fmt.Errorf("no line %q", line)
 				}

@@ -24,7 +24,7 @@ func TestClusterStatusWithoutALeader(t *testing.T) {
 		got = status()
 		return harness.Unless(strings.Count(got, "\nNO LEADER since ") == len(harness.Groups), "%s", got)
 	})
-	for _, line := range strings.Split(got, "\n") {
+	for line := range strings.SplitSeq(got, "\n") {
 		f := strings.Fields(line)
 		if len(f) > 3 && f[1] == "node-1" &&
 			!strings.Contains(line, "no leader in "+strings.Join(harness.Groups, ", ")) ||
@@ -40,7 +40,7 @@ func awaitServing(t *testing.T, status func() string) {
 	_, version, _ := strings.Cut(strings.TrimSpace(harness.Contrail(t, "--version")), "version ")
 	testenv.Await(t, "three nodes with version "+version, func() error {
 		got, told := status(), 0
-		for _, line := range strings.Split(got, "\n") {
+		for line := range strings.SplitSeq(got, "\n") {
 			if f := strings.Fields(line); len(f) > 3 && strings.HasPrefix(f[1], "node-") && f[2] == "serving" &&
 				strings.HasSuffix(strings.TrimSpace(line), "  "+version) {
 				told++

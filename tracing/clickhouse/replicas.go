@@ -32,8 +32,7 @@ func (s *Store) checkNoReplicaHas(ctx context.Context, table string) error {
 	reachable := clickhouse.Context(ctx, clickhouse.WithSettings(clickhouse.Settings{"skip_unavailable_shards": 1}))
 	err := s.conn.QueryRow(reachable, fmt.Sprintf("SELECT count() FROM clusterAllReplicas('%s', system.tables) WHERE %s",
 		s.o.Cluster, where)).Scan(&replicas)
-	var e *clickhouse.Exception
-	if errors.As(err, &e) {
+	if _, ok := errors.AsType[*clickhouse.Exception](err); ok {
 		s.o.Log.Warn("cannot verify that no other ClickHouse replica has the trail's tables; the user needs "+
 			"REMOTE and SELECT on system.tables, and the replicas must accept each other's queries", "err", err)
 		return nil

@@ -195,8 +195,7 @@ func reason(err error) string {
 	if damagedPart(err) {
 		return "a file of the trail is damaged: " + trail.ErrorText(err)
 	}
-	var e *clickhouse.Exception
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*clickhouse.Exception](err); ok {
 		switch e.Code {
 		case codeTimeout:
 			return fmt.Sprintf("the query timed out after %s: narrow the time range or add a filter", queryTimeout)

@@ -53,8 +53,7 @@ func parseException(text string) *Exception {
 
 // asException converts any error to an Exception.
 func asException(err error) *Exception {
-	var e *Exception
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Exception](err); ok {
 		return e
 	}
 	return exceptionf(codeUnknown, "%v", err)

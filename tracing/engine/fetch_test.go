@@ -238,8 +238,7 @@ func TestFetchRejectsBadPackage(t *testing.T) {
 			})
 			f := fetcher{c.artifact, t.TempDir(), quiet, direct(url)}
 			_, err := f.fetch(context.Background())
-			var fetch *FetchError
-			if !errors.As(err, &fetch) {
+			if _, ok := errors.AsType[*FetchError](err); !ok {
 				t.Fatalf("%v", err)
 			}
 			var digest *DigestError

@@ -66,9 +66,7 @@ func (t *Set) startEngine(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	sockets, socketErr := t.socketDir() // not in the goroutine, because it may call onClose
 	var wg sync.WaitGroup
-	wg.Add(1)
-	go func() {
-		defer wg.Done()
+	wg.Go(func() {
 		for ctx.Err() == nil {
 			err := socketErr
 			if err == nil {
@@ -99,7 +97,7 @@ func (t *Set) startEngine(ctx context.Context) {
 			case <-ctx.Done():
 			}
 		}
-	}()
+	})
 	t.onClose(func() error {
 		cancel()
 		wg.Wait()

@@ -14,8 +14,7 @@ const handshakePrefix = "failed to query server hello: failed to query server he
 // handshake prefix.
 func ErrorText(err error) string {
 	text := err.Error()
-	var u *url.Error
-	if errors.As(err, &u) {
+	if u, ok := errors.AsType[*url.Error](err); ok {
 		text = strings.Replace(text, u.Error(), u.Err.Error(), 1)
 	}
 	return strings.Replace(text, handshakePrefix, "", 1)

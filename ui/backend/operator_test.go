@@ -24,8 +24,7 @@ func operatorOf(addr string, svc *service.Service) Operator {
 }
 
 func rejectionCode(err error) int {
-	var r *admin.BrokerError
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*admin.BrokerError](err); ok {
 		return r.Code
 	}
 	return 0

@@ -31,7 +31,7 @@ const maxNameLen = 253
 // mistyped IP address is rejected.
 func isName(host string) bool {
 	letters := false
-	for _, label := range strings.Split(strings.TrimSuffix(host, "."), ".") {
+	for label := range strings.SplitSeq(strings.TrimSuffix(host, "."), ".") {
 		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' {
 			return false
 		}

@@ -3,6 +3,7 @@ package yamlfile
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -138,4 +139,13 @@ func FuzzRead(f *testing.F) {
 			t.Error("an error has no message")
 		}
 	})
+}
+
+// Version 4 of the YAML library reads these values as mappings, so it would reject files that our releases accept.
+func TestValuesInBracketsMayEndWithAColon(t *testing.T) {
+	var got []string
+	err := Read([]byte("[2001:db8::, orders:]"), func(d Document) error { return d.Root.Decode(&got) })
+	if want := []string{"2001:db8::", "orders:"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q and %v, want %q", got, err, want)
+	}
 }

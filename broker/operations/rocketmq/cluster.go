@@ -89,8 +89,7 @@ func (c *Cluster) requestNameServer(code int32) (body []byte, err error) {
 // Request sends a request to one of the cluster's servers.
 func (c *Cluster) Request(addr string, code int32) ([]byte, error) {
 	b, err := admin.DoWith(rpc.Client{Addr: addr, Timeout: admin.DefaultTimeout, As: c.As}, code, nil)
-	var r *admin.BrokerError
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*admin.BrokerError](err); ok {
 		return nil, &admin.BrokerError{Code: r.Code, Text: fmt.Sprintf("%s rejected the request: %s", addr, r.Text)}
 	}
 	return b, err

@@ -459,8 +459,6 @@ func (t *Table) Namespace(namespace string) map[string]string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	out := make(map[string]string, len(t.kv[namespace]))
-	for k, v := range t.kv[namespace] {
-		out[k] = v
-	}
+	maps.Copy(out, t.kv[namespace])
 	return out
 }

@@ -75,7 +75,7 @@ func TestBrokerStats(t *testing.T) {
 		t.Fatal(err)
 	}
 	var puts int
-	for _, part := range strings.Fields(info.Table["putMessageDistributeTime"]) {
+	for part := range strings.FieldsSeq(info.Table["putMessageDistributeTime"]) {
 		_, n, _ := strings.Cut(part, "]:")
 		puts += int(n[0] - '0')
 	}

@@ -182,11 +182,9 @@ func (m *testReplica) crash() {
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
 		_ = m.server.Shutdown(ctx)
-		m.trio.closing.Add(1)
-		go func() { // Close blocks while it tries to commit its last offsets
-			defer m.trio.closing.Done()
+		m.trio.closing.Go(func() { // Close blocks while it tries to commit its last offsets
 			_ = m.svc.Close()
-		}()
+		})
 	})
 }
 

@@ -60,8 +60,7 @@ func TestCorruptionAtStartupIsReported(t *testing.T) {
 	}
 	_, err = New(Options{ID: 1, ConfState: &pb.ConfState{Voters: []uint64{1, 2, 3}}, Log: log,
 		Logger: slog.New(slog.DiscardHandler), Durable: true})
-	var damage *seglog.CorruptError
-	if !errors.As(err, &damage) {
+	if _, ok := errors.AsType[*seglog.CorruptError](err); !ok {
 		t.Fatalf("%v", err)
 	}
 }

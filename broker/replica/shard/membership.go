@@ -329,8 +329,7 @@ func (s *membership) step(m *pb.Message) error {
 
 func (s *membership) stepRaft(m *pb.Message) error {
 	err := s.node.Step(m)
-	var rejected consensus.RejectedError
-	if !errors.As(err, &rejected) {
+	if _, ok := errors.AsType[consensus.RejectedError](err); !ok {
 		return err
 	}
 	if !errors.Is(err, raft.ErrStepPeerNotFound) {

@@ -589,8 +589,7 @@ func (s *repairer) reportDamage(err error) {
 	if err == nil { // the common case; avoids the allocation in errors.As
 		return
 	}
-	var damage *seglog.CorruptError
-	if !errors.As(err, &damage) {
+	if _, ok := errors.AsType[*seglog.CorruptError](err); !ok {
 		return
 	}
 	s.inbox.mu.Lock()

@@ -174,8 +174,7 @@ func (id *identity) authenticate(h *hello, proof []byte, role byte, binding, dia
 
 // reject sends the peer the verdict if err is a rejection. It returns err.
 func reject(w io.Writer, err error) error {
-	var r *rejection
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*rejection](err); ok {
 		_, _ = w.Write([]byte{byte(r.verdict)}) // best effort; the connection is closed anyway
 	}
 	return err

@@ -266,8 +266,7 @@ func (p *peer) lost(err error) {
 
 // reason returns err's text without socket addresses, which differ between attempts.
 func reason(err error) string {
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return op.Op + fmt.Sprint(op.Err)
 	}
 	return fmt.Sprint(err)

@@ -20,7 +20,7 @@ func TestScenarios(t *testing.T) {
 				pairs = append(pairs, a.Key, strings.Join(a.Vals, ","))
 			}
 			var b strings.Builder
-			for _, line := range strings.Split(d.Input, "\n") {
+			for line := range strings.SplitSeq(d.Input, "\n") {
 				fmt.Fprintf(&b, "%s\n", describe(line, encodeProps(pairs...)))
 			}
 			return b.String()

@@ -29,7 +29,7 @@ func (w cmdArgs) text(key, fallback string) string {
 
 // offsets parses a list of offsets. For example, 3-5+9 means 3, 4, 5 and 9.
 func (w cmdArgs) offsets(key string) (out []int64) {
-	for _, part := range strings.Split(w.text(key, ""), "+") {
+	for part := range strings.SplitSeq(w.text(key, ""), "+") {
 		if part == "" {
 			continue
 		}

@@ -167,9 +167,9 @@ func (s *scenario) state(out *strings.Builder) {
 
 func each(t *testing.T, lines string, f func([]int64)) {
 	t.Helper()
-	for _, line := range strings.Split(strings.TrimSpace(lines), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(lines), "\n") {
 		var v []int64
-		for _, field := range strings.Fields(line) {
+		for field := range strings.FieldsSeq(line) {
 			var n int64
 			if _, err := fmt.Sscan(field, &n); err != nil {
 				t.Fatal(err)

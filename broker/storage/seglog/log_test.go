@@ -255,11 +255,10 @@ func TestCorruptionOfSyncedDataFailsOpen(t *testing.T) {
 			t.Fatal(err)
 		}
 		re, err := Open(fs, "log", small)
-		var corrupt *CorruptError
 		if err == nil && re.LastIndex() == 6 {
 			continue // the flipped bit was in the padding
 		}
-		if !errors.As(err, &corrupt) {
+		if _, ok := errors.AsType[*CorruptError](err); !ok {
 			t.Fatalf("round %d: bit flipped at byte %d of %d: got %v, want a CorruptError", round, at, last, err)
 		}
 	}

@@ -94,8 +94,7 @@ func (l *Log) readTable(s *segment) (table, error) {
 func (l *Log) scanSealed(s *segment) (table, error) {
 	sc := scanner{s: s, chain: s.prevChain, pos: s.firstPos, index: s.firstIndex - 1, size: int64(s.mu.end)}
 	err := sc.run()
-	var torn *tornError
-	if errors.As(err, &torn) {
+	if torn, ok := errors.AsType[*tornError](err); ok {
 		return table{}, &CorruptError{s.name, torn.offset, torn.reason}
 	}
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"path/filepath"
 	"sort"
@@ -79,12 +80,8 @@ func (m *Mem) Kill() *Mem {
 	defer m.mu.Unlock()
 	after := NewMem()
 	after.mu.capacity = m.mu.capacity
-	for name, n := range m.mu.names {
-		after.mu.names[name] = n
-	}
-	for name, n := range m.mu.durable {
-		after.mu.durable[name] = n
-	}
+	maps.Copy(after.mu.names, m.mu.names)
+	maps.Copy(after.mu.durable, m.mu.durable)
 	return after
 }
 

@@ -58,8 +58,7 @@ func findReplicas(known []string, group string) (leader backup.Member, others []
 	for _, addr := range known {
 		var groups []inspect.BrokerGroup
 		groups, err = (&admin.Client{Addr: addr}).Groups([]string{group})
-		var rejected *admin.BrokerError
-		if errors.As(err, &rejected) {
+		if _, ok := errors.AsType[*admin.BrokerError](err); ok {
 			return nil, nil, err
 		}
 		if err != nil {

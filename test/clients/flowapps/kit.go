@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"strings"
@@ -47,7 +48,7 @@ func main() {
 	flag.Parse()
 	if *listTopics {
 		for _, a := range apps {
-			for _, t := range strings.Fields(a.topics) {
+			for t := range strings.FieldsSeq(a.topics) {
 				fmt.Println(a.qualify(t))
 			}
 		}
@@ -136,9 +137,7 @@ func (m msg) keyed(keys ...string) msg { m.keys = keys; return m }
 
 func (m msg) with(name, value string) msg {
 	attrs := map[string]string{}
-	for k, v := range m.attrs {
-		attrs[k] = v
-	}
+	maps.Copy(attrs, m.attrs)
 	attrs[name] = value
 	m.attrs = attrs
 	return m
@@ -242,7 +241,7 @@ func (a *app) consume(name, subscriptions string, h handler, opts ...consumer.Op
 	c, err := rocketmq.NewPushConsumer(append(opts, consumer.WithNameServer([]string{*nameServer}),
 		consumer.WithGroupName(s.group), consumer.WithInstance(s.instance))...)
 	must(err)
-	for _, sub := range strings.Fields(subscriptions) {
+	for sub := range strings.FieldsSeq(subscriptions) {
 		topic, tags, filtered := strings.Cut(sub, ":")
 		if !filtered {
 			tags = "*"

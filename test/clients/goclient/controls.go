@@ -51,7 +51,7 @@ func (s suite) emit() {
 	p, err := rmq.NewProducer(options...)
 	must(err, "new producer")
 	must(p.Start(), "start producer")
-	for _, body := range strings.Fields(os.Getenv("BODIES")) {
+	for body := range strings.FieldsSeq(os.Getenv("BODIES")) {
 		m := message(s.prefix+"normal", "t", body)
 		if broker != "" {
 			m.Queue = &primitive.MessageQueue{Topic: m.Topic, BrokerName: broker}

@@ -41,9 +41,9 @@ func (s *suite) watch() {
 
 // emit sends the words of $BODIES to each of the topics in $TOPICS, which are normal, fifo or lite, and prints each result.
 func (s *suite) emit() {
-	for _, topic := range strings.Fields(os.Getenv("TOPICS")) {
+	for topic := range strings.FieldsSeq(os.Getenv("TOPICS")) {
 		p := s.producer(rmq.WithTopics(s.prefix+topic), rmq.WithMaxAttempts(1))
-		for _, body := range strings.Fields(os.Getenv("BODIES")) {
+		for body := range strings.FieldsSeq(os.Getenv("BODIES")) {
 			m := message(s.prefix+topic, body)
 			switch topic {
 			case "fifo":

@@ -151,8 +151,7 @@ const (
 
 // BrokerFailed returns err if it is a problem already, and otherwise a 502 problem with the given title.
 func BrokerFailed(title string, err error) error {
-	var p *Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*Problem](err); ok {
 		return p
 	}
 	return &Problem{Status: 502, Title: title, Detail: Clip(trail.ErrorText(err)), Next: "try again",

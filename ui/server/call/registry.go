@@ -52,8 +52,7 @@ func IsOverBudget(err error) bool { return errors.As(err, new(*registry.BudgetEr
 
 // RejectedEdits returns the problem for edits that cannot be applied.
 func RejectedEdits(err error) error {
-	var conflict *registry.ConflictError
-	if errors.As(err, &conflict) {
+	if _, ok := errors.AsType[*registry.ConflictError](err); ok {
 		return &Problem{Status: http.StatusConflict, Title: "nothing was saved", Detail: err.Error(),
 			Next: "load the current version and make your change again, or choose another name", Cause: err}
 	}

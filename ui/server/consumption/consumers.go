@@ -192,8 +192,7 @@ func decodeClientJSON(response []byte, into any) error {
 }
 
 func badClientResponse(err error) error {
-	var p *call.Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*call.Problem](err); ok {
 		return p
 	}
 	return &call.Problem{Status: http.StatusBadGateway, Title: "cannot parse the client's response",

@@ -12,10 +12,11 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
+	"github.com/yuin/goldmark/v2/text"
 )
 
 //go:embed page.html
@@ -36,26 +37,23 @@ func Render(name string, source []byte) ([]byte, error) {
 	if strings.HasPrefix(name, "zh/") {
 		p.Language = "zh-CN"
 	}
-	markdown := goldmark.New(goldmark.WithExtensions(extension.Table))
-	doc := markdown.Parser().Parse(text.NewReader(source))
+	doc := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(source)
 	seen := map[string]int{}
 	for _, h := range find[*ast.Heading](doc) {
-		title := ""
-		for _, t := range find[*ast.Text](h) {
-			title += string(t.Value(source))
-		}
+		title := plainText(h, source)
 		id := anchor(title, seen)
-		h.SetAttributeString("id", []byte(id))
+		h.SetAttribute("id", text.NewMultiLineValue(id, text.IdentityDecoder))
 		p.Title = cmp.Or(p.Title, title)
 		if h.Level == 2 {
 			p.Sections = append(p.Sections, section{id, title})
 		}
 	}
 	for _, link := range find[*ast.Link](doc) {
-		p.rewrite(link, path.Dir(name))
+		p.rewrite(link, path.Dir(name), source)
 	}
 	var body, out bytes.Buffer
-	if err := markdown.Renderer().Render(&body, source, doc); err != nil {
+	renderer := html.New(html.WithExtensions(extension.NewTableHTMLRenderer()))
+	if err := renderer.Render(&body, source, doc); err != nil {
 		return nil, err
 	}
 	p.Body = template.HTML(body.String()) // the renderer escapes text and drops raw HTML
@@ -77,6 +75,20 @@ func find[T ast.Node](parent ast.Node) (all []T) {
 	return all
 }
 
+// plainText returns the words below parent without their markup.
+func plainText(parent ast.Node, source []byte) string {
+	var words strings.Builder
+	for _, n := range find[ast.Node](parent) {
+		switch n := n.(type) {
+		case *ast.Text:
+			words.WriteString(n.Value.Value(source))
+		case *ast.CodeSpan:
+			words.WriteString(n.Value.Value(source))
+		}
+	}
+	return words.String()
+}
+
 var punctuation = regexp.MustCompile(`[^\pL\pN_ -]`)
 
 // anchor returns the ID that GitHub gives a heading, because the manual's links are written for those.
@@ -90,22 +102,22 @@ func anchor(title string, seen map[string]int) string {
 }
 
 // rewrite points a link at the console's copy of its target. A link to the rest of the repository becomes plain text.
-func (p *page) rewrite(link *ast.Link, dir string) {
-	to, err := url.Parse(string(link.Destination))
+func (p *page) rewrite(link *ast.Link, dir string, source []byte) {
+	to, err := url.Parse(link.Destination.Value(source))
 	if err != nil || to.IsAbs() {
 		return
 	}
 	switch target := path.Join(dir, to.Path); {
 	case target == "../ui/api/openapi.json":
-		link.Destination = []byte(p.Root + "../api/v1/openapi.json")
+		link.Destination = text.NewSingleLineValue(p.Root+"../api/v1/openapi.json", text.IdentityDecoder)
 	case strings.HasPrefix(target, ".."), strings.HasPrefix(target, "examples/"): // the examples are not embedded
 		parent := link.Parent()
 		for link.HasChildren() {
-			parent.InsertBefore(parent, link, link.FirstChild())
+			parent.InsertBefore(link, link.FirstChild())
 		}
-		parent.RemoveChild(parent, link)
+		parent.RemoveChild(link)
 	default:
 		to.Path = strings.TrimSuffix(to.Path, ".md")
-		link.Destination = []byte(to.String())
+		link.Destination = text.NewSingleLineValue(to.String(), text.IdentityDecoder)
 	}
 }

@@ -58,7 +58,7 @@ func (c *Timers) check() error {
 
 // Delays parses the delay levels. As in RocketMQ, they are durations such as 10s or 2h, separated by spaces.
 func (c *Timers) Delays() (out []time.Duration, err error) {
-	for _, word := range strings.Fields(c.Levels) {
+	for word := range strings.FieldsSeq(c.Levels) {
 		d, err := parse.Duration(word)
 		if err != nil || d < time.Millisecond || d > service.MaxDelayDefault {
 			return nil, fmt.Errorf("timers.delayLevels: %q must be a duration between 1ms and one year, such as 10s, 5m, 2h or 1d", word)
