@@ -12,12 +12,12 @@ integration_tools=("${test_tools[@]}" gcc libc6-dev javac mvn python3 chromium c
   prometheus-alertmanager amtool shellcheck curl pgrep)
 all_tools=("${integration_tools[@]}" root git ip nft mount mkfs.ext4 mkfs.btrfs mkfs.xfs openssl cargo helm kube-apiserver kubectl
   kube-controller-manager kube-proxy coredns etcd docker-compose weed nginx haproxy qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc arm64-binfmt cgroup-v1
-  wine wine64 x86_64-w64-mingw32-ld windows-jdk)
+  wine wine64 x86_64-w64-mingw32-ld windows-jdk micromamba)
 
 # package prints the Debian package that provides a tool, or nothing if Debian has no suitable one.
 package() {
   case $1 in
-    root | go | node | npm | javac | mvn | python3 | cargo | helm | kube-* | coredns | kubectl | etcd | docker-compose | weed | arm64-binfmt | cgroup-v1 | windows-jdk) ;;
+    root | go | node | npm | javac | mvn | python3 | cargo | helm | kube-* | coredns | kubectl | etcd | docker-compose | weed | arm64-binfmt | cgroup-v1 | windows-jdk | micromamba) ;;
     chromium) echo chromium-headless-shell ;;
     cjk-fonts) echo fonts-noto-cjk ;;
     promtool) echo prometheus ;;
@@ -56,6 +56,7 @@ advice() {
     javac) echo "install JDK 25 or later" ;;
     mvn) echo "install Maven 3.10 or later" ;;
     python3) echo "install Python 3.15 or later, with its module venv" ;;
+    micromamba) echo "install micromamba" ;;
     arm64-binfmt) echo "run \`make test-deps TIER=all\` as root to register QEMU for arm64 programs" ;;
     cgroup-v1) echo "boot with systemd.unified_cgroup_hierarchy=0; the chaos tests limit disk, memory and CPU with it" ;;
     windows-jdk) echo "install micromamba, which downloads a JDK for Windows from conda-forge, or set WINDOWS_JDK to one" ;;

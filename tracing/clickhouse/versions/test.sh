@@ -22,7 +22,14 @@ data=$(mktemp -d)
 trap 'rm -rf "$data"' EXIT
 python=$cache/clickhouse-$version/bin/python
 if [ ! -e "$cache/clickhouse-$version/complete" ]; then
-  python3 -m venv --clear "$cache/clickhouse-$version"
+  rm -rf "$cache/clickhouse-$version"
+  case $version in
+    24.8 | 25.5) # these have no builds for a later Python
+      ../../../test/scripts/deps.sh need micromamba
+      micromamba create --yes --quiet --prefix "$cache/clickhouse-$version" --override-channels --channel conda-forge python=3.13 pip
+      ;;
+    *) python3 -m venv "$cache/clickhouse-$version" ;;
+  esac
   "$python" -m pip install --quiet --disable-pip-version-check --no-deps --only-binary :all: "${package[$version]}"
   touch "$cache/clickhouse-$version/complete"
 fi
