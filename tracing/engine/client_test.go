@@ -398,7 +398,7 @@ func TestDeadlinesEndQueries(t *testing.T) {
 func TestAsyncInsert(t *testing.T) {
 	conn := open(t, nil)
 	run(t, conn, "CREATE TABLE t (id UInt64, name String) ENGINE = MergeTree ORDER BY id")
-	ctx := clickhouse.Context(context.Background(), clickhouse.WithAsync(true))
+	ctx := clickhouse.Context(context.Background(), clickhouse.WithSettings(clickhouse.Settings{"async_insert": 1, "wait_for_async_insert": 1}))
 	if err := conn.Exec(ctx, "INSERT INTO t VALUES (1, 'a')"); err != nil {
 		t.Fatal(err)
 	}

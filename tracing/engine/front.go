@@ -82,8 +82,9 @@ func (f *front) query(w http.ResponseWriter, r *http.Request) {
 
 // run runs a statement on a session of the pool.
 func (f *front) run(ctx context.Context, q *request, a *response) error {
-	if q.text == hello && q.revision > 0 && q.output == "Native" {
-		if err := a.write(helloBlock(q.revision, f.name, f.version, f.timezone)); err != nil {
+	isHello := q.text == hello || q.text == shortHello
+	if isHello && q.revision > 0 && q.output == "Native" {
+		if err := a.write(f.helloBlock(q)); err != nil {
 			return err
 		}
 		return a.finish(summary{})

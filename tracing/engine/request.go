@@ -252,37 +252,49 @@ func (q *request) outputFormat() string {
 	return q.output
 }
 
-// hello is the query that clickhouse-go sends when it connects.
-const hello = "SELECT displayName(), version(), revision(), timezone()"
+// The queries that clickhouse-go sends when it connects: since its version 2.52, and before. Nodes send each other the
+// short one, because it is the only one that engines before 0.7.0 know.
+const (
+	hello      = "SELECT displayName(), version(), revision(), serverTimezone(), toUInt8(getSetting('readonly'))"
+	shortHello = "SELECT displayName(), version(), revision(), timezone()"
+)
 
 // revisionOfCustomSerialization is the first protocol revision whose blocks have a flag in each column's header.
 const revisionOfCustomSerialization = 54454
 
-// helloBlock returns the response to hello, encoded in the client's protocol revision. It reports the
+// helloBlock returns the response to either query, encoded in the client's protocol revision. It reports the
 // server's revision as 0, which is what the library uses, so that later blocks need no conversion.
-func helloBlock(revision int, name, version, timezone string) []byte {
+func (f *front) helloBlock(q *request) []byte {
+	columns := uint64(5)
+	if q.text == shortHello {
+		columns = 4
+	}
 	var b chproto.Buffer
 	b.PutUVarInt(1) // block info: is_overflows
 	b.PutBool(false)
 	b.PutUVarInt(2) // bucket_num
 	b.PutInt32(-1)
 	b.PutUVarInt(0)
-	b.PutUVarInt(4) // columns
+	b.PutUVarInt(columns)
 	b.PutUVarInt(1) // rows
 	column := func(name, kind string) {
 		b.PutString(name)
 		b.PutString(kind)
-		if revision >= revisionOfCustomSerialization {
+		if q.revision >= revisionOfCustomSerialization {
 			b.PutBool(false)
 		}
 	}
 	column("displayName()", "String")
-	b.PutString(name)
+	b.PutString(f.name)
 	column("version()", "String")
-	b.PutString(version)
+	b.PutString(f.version)
 	column("revision()", "UInt32")
 	b.PutUInt32(0)
 	column("timezone()", "String")
-	b.PutString(timezone)
+	b.PutString(f.timezone)
+	if q.text == hello {
+		column("readonly", "UInt8")
+		b.PutUInt8(0) // the driver asks whether it may send settings, which the read-only socket accepts too
+	}
 	return b.Buf
 }

@@ -23,7 +23,7 @@ import chdb  # noqa: E402
 # Parameters of the HTTP interface that are no settings of the engine.
 RESERVED = {"query", "database", "default_format", "client_protocol_version", "query_id", "wait_end_of_query", "compress", "decompress"}
 
-HELLO = b"SELECT displayName(), version(), revision(), timezone()"
+HELLO = b"SELECT displayName(), version(), revision(), serverTimezone(), toUInt8(getSetting('readonly'))"
 FIRST_WITH_SERIALIZATION = 54454  # protocol revision whose blocks have a flag in each column's header
 
 CLUSTERS = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../engine/enginetest/clusters.xml"))
@@ -51,7 +51,8 @@ def text(s):
 def hello(version: str, timezone: str, revision: int) -> bytes:
     """The block that a client reads first, in its own revision. It says revision 0: all others are written in that form."""
     columns = [("displayName()", "String", text("chdb")), ("version()", "String", text(version)),
-               ("revision()", "UInt32", bytes(4)), ("timezone()", "String", text(timezone))]
+               ("revision()", "UInt32", bytes(4)), ("serverTimezone()", "String", text(timezone)),
+               ("readonly", "UInt8", bytes(1))]
     block = b"\x01\x00\x02\xff\xff\xff\xff\x00" + number(len(columns)) + number(1)
     for name, kind, value in columns:
         block += text(name) + text(kind) + (b"\x00" if revision >= FIRST_WITH_SERIALIZATION else b"") + value
