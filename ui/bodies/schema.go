@@ -94,6 +94,21 @@ func Pack(file []byte) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
+// SameDescriptors reports whether two results of Pack have the same contents. Their bytes differ between versions of Go.
+func SameDescriptors(a, b []byte) bool {
+	plainA, errA := decompressDescriptors(a)
+	plainB, errB := decompressDescriptors(b)
+	return errA == nil && errB == nil && bytes.Equal(plainA, plainB)
+}
+
+func decompressDescriptors(packed []byte) ([]byte, error) {
+	z, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.LimitReader(z, MaxDescriptorBytes))
+}
+
 // A Schema describes how to decode the Protobuf bodies of a topic. It is immutable, and safe for concurrent use.
 type Schema struct {
 	spec  Spec
@@ -137,11 +152,7 @@ func Compile(spec Spec) (*Schema, error) {
 }
 
 func unpack(packed []byte) (*protoregistry.Files, error) {
-	var plain []byte
-	z, err := gzip.NewReader(bytes.NewReader(packed))
-	if err == nil {
-		plain, err = io.ReadAll(io.LimitReader(z, MaxDescriptorBytes))
-	}
+	plain, err := decompressDescriptors(packed)
 	var set descriptorpb.FileDescriptorSet
 	if err == nil {
 		err = proto.Unmarshal(plain, &set)

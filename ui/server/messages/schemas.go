@@ -82,6 +82,8 @@ func compileSchema(r *api.SetTopicSchema, old *bodies.Schema) (_ *bodies.Schema,
 		spec.Descriptors = old.Spec().Descriptors
 	} else if spec.Descriptors, err = bodies.Pack(r.DescriptorSet); err != nil {
 		return nil, err
+	} else if old != nil && bodies.SameDescriptors(spec.Descriptors, old.Spec().Descriptors) {
+		spec.Descriptors = old.Spec().Descriptors // so that the same file is not recorded as a change
 	}
 	return bodies.Compile(spec)
 }
