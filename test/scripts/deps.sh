@@ -39,7 +39,6 @@ package() {
 # conda_package prints the conda-forge package of a tool that Debian lacks, or nothing.
 conda_package() {
   case $1 in
-    cargo) echo rust ;;
     helm) echo kubernetes-helm ;;
     kube-*) echo kubernetes-server ;;
     kubectl) echo kubernetes-client ;;
@@ -60,7 +59,8 @@ advice() {
     arm64-binfmt) echo "run \`make test-deps TIER=all\` as root to register QEMU for arm64 programs" ;;
     cgroup-v1) echo "boot with systemd.unified_cgroup_hierarchy=0; the chaos tests limit disk, memory and CPU with it" ;;
     windows-jdk) echo "install micromamba, which downloads a JDK for Windows from conda-forge, or set WINDOWS_JDK to one" ;;
-    cargo | helm | kube* | etcd | coredns | docker-compose | weed)
+    cargo) echo "install Rust 1.100 or later with rustup" ;;
+    helm | kube* | etcd | coredns | docker-compose | weed)
       echo "install micromamba, with which \`make test-all\` gets the conda-forge package $(conda_package "$1"), or put $1 on the PATH"
       ;;
     *) echo "install the Debian package $(package "$1"), or run \`make test-deps${tier_option:-}\` as root" ;;
@@ -80,6 +80,7 @@ present() {
   case $1 in
     root) [ "$(id -u)" = 0 ] ;;
     node) at_least 26 node --version ;;
+    cargo) at_least 1.100 cargo --version ;;
     javac) at_least 25 javac -version ;;
     mvn) at_least 3.10 mvn --batch-mode --version ;;
     python3) at_least 3.15 python3 --version && python3 -c 'import venv, ensurepip' ;;

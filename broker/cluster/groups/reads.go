@@ -174,6 +174,7 @@ func (s *Set) ReadHandler(b *Replica) func(string, []byte) ([]byte, *service.Err
 		if err != nil {
 			return nil, service.Reject(service.CodeSystemError, "%v", err)
 		}
+		//lint:ignore SA1019 nodes of earlier releases read only this format
 		return s2.Encode(nil, body), nil
 	}
 }

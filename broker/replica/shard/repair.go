@@ -586,9 +586,6 @@ func (s *repairer) stillDamaged(err error) bool {
 
 // reportDamage passes err to the loop for repair if it is log corruption. It is safe for concurrent use.
 func (s *repairer) reportDamage(err error) {
-	if err == nil { // the common case; avoids the allocation in errors.As
-		return
-	}
 	if _, ok := errors.AsType[*seglog.CorruptError](err); !ok {
 		return
 	}
