@@ -60,7 +60,10 @@ func TestDeletedUnreadIsNotConsumed(t *testing.T) {
 		s.done("produce", "topic=orders", "count=4")
 		s.done("consume", "topic=orders", "group=billing", "count=4", "instance=billing-1")
 		unread := s.done("produce", "topic=orders", "count=4", "key=unread")
-		s.explained(unread[len(unread)-1], "billing: ") // retention does not wait for the trail to record them
+		// Retention does not wait for the trail. An explanation can come from the log, but a search cannot.
+		testenv.Eventually(s.t, "the trail to have the last unread message", func() bool {
+			return len(ask[struct{ Messages []any }](s.t, s.Process, "/messages?topic=orders&key=unread-3").Messages) == 1
+		})
 		large := s.done("produce", "topic=orders", "count=140", "bytes=1000000", "key=large")
 		s.explained(unread[0], "billing: deleted unread at")
 		testenv.Eventually(s.t, "a finding about the deletion", func() bool {
