@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	jdkVersion   = "21" // the example is compiled for this version
+	jdkVersion   = "17" // later ones warn about calls that Wine lacks; the Java code is compiled for this version
 	mavenVersion = "3.10.3"
 )
 
@@ -92,7 +92,7 @@ func newMachine(t *testing.T) *machine {
 		"WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=", // Wine would offer to download the first two
 		"JAVA_HOME=" + onWindows(windowsJDK(t)), "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData",
 		// Wine's cmd.exe does not expand the wildcard with which mvn.cmd looks for this file.
-		"CLASSWORLDS_JAR=" + onWindows(apacheMaven(t)+"/boot/plexus-classworlds-2.8.0.jar"),
+		"CLASSWORLDS_JAR=" + onWindows(apacheMaven(t)+"/boot/plexus-classworlds-2.12.2.jar"),
 		"WINEPATH=" + onWindows(filepath.Dir(m.contrail)) + ";" + onWindows(apacheMaven(t)+"/bin")}
 	// A server that stays keeps Wine itself from ending the processes that contrail has left.
 	must(t, m.host("wineserver", "-p").Run())
@@ -171,7 +171,7 @@ func (p *project) has(name string) bool {
 
 // addProbe adds a batch file that passes its arguments to testdata/Probe.java, as mvn.cmd does to Maven.
 func (p *project) addProbe(name string) {
-	harness.Run(p.t, "javac", "-d", p.dir, "testdata/Probe.java")
+	harness.Run(p.t, "javac", "--release", jdkVersion, "-d", p.dir, "testdata/Probe.java")
 	p.write(name, "@echo off\n\"%JAVA_HOME%\\bin\\java.exe\" -cp . Probe %*\nexit /b %ERRORLEVEL%\n")
 }
 
