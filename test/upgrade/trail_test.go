@@ -1,39 +1,51 @@
-//go:build integration || exhaustive
+//go:build exhaustive
 
 package upgrade
 
 import (
 	"fmt"
-	"strings"
+	"os"
 	"testing"
 
-	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// Nodes 1 and 2 store the trail. Node 3 is upgraded first, so it must use the engines of the last release. Node 1 follows, so that
-// node 2, which keeps the last release, also uses an engine of this version.
-func TestTrailDuringAnUpgrade(t *testing.T) {
-	c := harness.StartCluster(t, harness.ClusterOptions{Program: harness.LastRelease(t), Trail: "embedded"})
-	c.Nodes[0].Contrail("topic", "create", "orders")
-	for _, upgraded := range []*harness.Node{c.Nodes[2], c.Nodes[0]} {
-		if code := upgraded.Stop(); code != 0 {
-			t.Fatalf("node %d exited with status %d", upgraded.ID, code)
+// TestUpgradeAddsATrailReplica upgrades a cluster whose trail is on the first node, without changing its configuration,
+// and then loses that node. Messages are consumed before the upgrade and while the versions are mixed.
+func TestUpgradeAddsATrailReplica(t *testing.T) {
+	old := os.Getenv("CONTRAIL_OLD")
+	if old == "" {
+		t.Fatal("CONTRAIL_OLD must name the program of an older release: run `make upgrade`")
+	}
+	c := harness.StartCluster(t, harness.ClusterOptions{Program: old, Trail: "embedded"})
+	first, standby, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+	c.AwaitInSync()
+	third.Contrail("topic", "create", "orders", "--queues", "1", "--groups", "broker-c")
+	var keys []string
+	consume := func() {
+		key := fmt.Sprint("order-", len(keys))
+		keys = append(keys, key)
+		third.Contrail("produce", "orders", "paid", "--key", key)
+		third.Contrail("consume", "orders", "--group", "billing", "--count", "1")
+		for _, n := range c.Nodes {
+			if n == first || n.Program != old { // older releases leak connections when they query another node
+				n.AwaitConsumed(key, "")
+			}
 		}
-		upgraded.Program = harness.Binary(t)
-		upgraded.Start()
+	}
+	consume()
+	for _, n := range []*harness.Node{standby, first, third} {
+		if code := n.Stop(); code != 0 {
+			t.Fatalf("node %d exited with status %d", n.ID, code)
+		}
+		n.Program = harness.Binary(t)
+		n.Start()
 		c.AwaitInSync()
-		c.AwaitBalanced()
-		key := fmt.Sprint("order-", upgraded.ID)
-		id, _, _ := strings.Cut(upgraded.Contrail("produce", "orders", "hello", "--key", key), " ")
-		for _, asked := range c.Nodes {
-			testenv.Await(t, fmt.Sprintf("node %d to find %s", asked.ID, key), func() error {
-				found, err := harness.Get(asked.Console, "/api/v1/messages?topic=orders&key="+key)
-				if err != nil {
-					return err
-				}
-				return harness.Unless(strings.Contains(string(found), id), "%s is not in %s", id, found)
-			})
-		}
+		consume()
+	}
+	standby.AwaitTrailReplica()
+	first.Kill()
+	for _, key := range keys {
+		third.AwaitConsumed(key, "node-1")
 	}
 }
