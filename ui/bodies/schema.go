@@ -84,8 +84,9 @@ func Pack(file []byte) ([]byte, error) {
 		return nil, err
 	}
 	var b bytes.Buffer
-	z := gzip.NewWriter(&b)
-	_, _ = z.Write(plain) // writes to a bytes.Buffer do not fail
+	// At the default level, some values that earlier releases accepted would exceed the limit.
+	z, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // only an invalid level fails
+	_, _ = z.Write(plain)                                 // writes to a bytes.Buffer do not fail
 	_ = z.Close()
 	if b.Len() > maxPackedBytes {
 		return nil, fmt.Errorf("the descriptor set has %d bytes after compression: the limit is %d; "+

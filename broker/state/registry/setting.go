@@ -46,8 +46,9 @@ func (s *State) EncodeSetting() ([]byte, error) {
 		return nil, tooLargeForSetting(int64(len(plain)), maxSettingJSON)
 	}
 	var b bytes.Buffer
-	z := gzip.NewWriter(&b)
-	_, _ = z.Write(plain) // writes to a bytes.Buffer do not fail
+	// At the default level, some values that earlier releases accepted would exceed the limit.
+	z, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // only an invalid level fails
+	_, _ = z.Write(plain)                                 // writes to a bytes.Buffer do not fail
 	_ = z.Close()
 	return b.Bytes(), nil
 }
