@@ -37,7 +37,7 @@ const serverGrace = 5 * time.Second
 // statement when its client gives up, so retries would otherwise pile up.
 func limitToDeadline(r *http.Request) *http.Request {
 	deadline, hasDeadline := r.Context().Deadline()
-	isStatement := r.Method == http.MethodPost // and not a ping
+	isStatement := r.Method == http.MethodPost // transport.ping uses GET
 	if !hasDeadline || !isStatement {
 		return r
 	}
@@ -72,7 +72,8 @@ func isHello(r *http.Request) bool {
 const columnCountAt = 8
 
 // greetEngine sends shortHello in place of hello, and adds the missing column to the response. Without it, an upgraded
-// node could not read or write the trail on a node that has yet to be upgraded.
+// node could not read or write the trail on a node that has yet to be upgraded. The response must be uncompressed, so
+// driverOptions must not turn compression on.
 func (a driverAdapter) greetEngine(r *http.Request) (*http.Response, error) {
 	_ = r.Body.Close() // it is in memory
 	short, err := http.NewRequestWithContext(r.Context(), r.Method, r.URL.String(), strings.NewReader(shortHello))
@@ -95,7 +96,7 @@ func (a driverAdapter) greetEngine(r *http.Request) (*http.Response, error) {
 	block.Buf[columnCountAt]++
 	block.PutString("readonly")
 	block.PutString("UInt8")
-	block.PutBool(false) // no custom serialization
+	block.PutBool(false) // the driver's revision has a flag for custom serialization
 	block.PutUInt8(0)
 	resp.Body, resp.ContentLength = io.NopCloser(bytes.NewReader(block.Buf)), int64(len(block.Buf))
 	return resp, nil

@@ -252,10 +252,10 @@ func (q *request) outputFormat() string {
 	return q.output
 }
 
-// The queries that clickhouse-go sends when it connects: since its version 2.52, and before. Nodes send each other the
-// short one, because it is the only one that engines before 0.7.0 know.
 const (
-	hello      = "SELECT displayName(), version(), revision(), serverTimezone(), toUInt8(getSetting('readonly'))"
+	// hello is the query that clickhouse-go sends when it connects.
+	hello = "SELECT displayName(), version(), revision(), serverTimezone(), toUInt8(getSetting('readonly'))"
+	// shortHello is what it sent before its version 2.52. Nodes still send it, because engines before 0.7.0 know no other.
 	shortHello = "SELECT displayName(), version(), revision(), timezone()"
 )
 
