@@ -24,6 +24,7 @@ import chdb  # noqa: E402
 RESERVED = {"query", "database", "default_format", "client_protocol_version", "query_id", "wait_end_of_query", "compress", "decompress"}
 
 HELLO = b"SELECT displayName(), version(), revision(), serverTimezone(), toUInt8(getSetting('readonly'))"
+SHORT_HELLO = b"SELECT displayName(), version(), revision(), timezone()"  # from a store that has a dial function
 FIRST_WITH_SERIALIZATION = 54454  # protocol revision whose blocks have a flag in each column's header
 
 CLUSTERS = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../engine/enginetest/clusters.xml"))
@@ -48,11 +49,12 @@ def text(s):
     return number(len(s.encode())) + s.encode()
 
 
-def hello(version: str, timezone: str, revision: int) -> bytes:
+def hello(query: bytes, version: str, timezone: str, revision: int) -> bytes:
     """The block that a client reads first, in its own revision. It says revision 0: all others are written in that form."""
     columns = [("displayName()", "String", text("chdb")), ("version()", "String", text(version)),
-               ("revision()", "UInt32", bytes(4)), ("serverTimezone()", "String", text(timezone)),
-               ("readonly", "UInt8", bytes(1))]
+               ("revision()", "UInt32", bytes(4)), ("serverTimezone()", "String", text(timezone))]
+    if query == HELLO:
+        columns.append(("readonly", "UInt8", bytes(1)))
     block = b"\x01\x00\x02\xff\xff\xff\xff\x00" + number(len(columns)) + number(1)
     for name, kind, value in columns:
         block += text(name) + text(kind) + (b"\x00" if revision >= FIRST_WITH_SERIALIZATION else b"") + value
@@ -74,9 +76,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = self.body()
         revision = int(values.get("client_protocol_version", 0))
         try:
-            if revision > 0 and body == HELLO:
+            if revision > 0 and body in (HELLO, SHORT_HELLO):
                 # A client that connects waits only briefly for this, so it must not queue behind the running statements.
-                status, answer = 200, hello(self.version, self.timezone, revision)
+                status, answer = 200, hello(body, self.version, self.timezone, revision)
             else:
                 with ONE_AT_A_TIME:
                     status, answer = 200, self.run(values, body)
