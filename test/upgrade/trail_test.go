@@ -5,9 +5,13 @@ package upgrade
 import (
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // TestUpgradeAddsATrailReplica upgrades a cluster whose trail is on the first node, without changing its configuration,
@@ -42,10 +46,26 @@ func TestUpgradeAddsATrailReplica(t *testing.T) {
 		n.Start()
 		c.AwaitInSync()
 		consume()
+		awaitGapOfThird(t, n, n != third)
 	}
 	standby.AwaitTrailReplica()
 	first.Kill()
 	for _, key := range keys {
 		third.AwaitConsumed(key, "node-1")
 	}
+}
+
+// awaitGapOfThird waits until the node's searches have, or lack, a gap for node 3 that has no start. The old release does not
+// say how far it has shipped, so none of its records may be taken for absent.
+func awaitGapOfThird(t *testing.T, n *harness.Node, want bool) {
+	testenv.Await(t, fmt.Sprintf("node %d to report a gap for node 3: %v", n.ID, want), func() error {
+		var search struct{ Coverage trail.Coverage }
+		if err := harness.API(n.Console, "/messages?topic=orders&key=never-sent", &search); err != nil {
+			return err
+		}
+		got := slices.ContainsFunc(search.Coverage.Gaps, func(g trail.Gap) bool {
+			return g.Code == trail.GapBehind && g.FromMicros == 0 && strings.Contains(g.Reason, "node-3")
+		})
+		return harness.Unless(got == want, "the gaps are %+v", search.Coverage.Gaps)
+	})
 }

@@ -56,6 +56,26 @@ func (r *Reports) of(node uint64) report {
 	return r.byNode[node]
 }
 
+// elsewhere adds a gap to Options.Elsewhere for each running node that does not report how far it has shipped. Without it, a
+// delivery that such a node has yet to ship would count as one that never happened.
+func (t *Set) elsewhere() (gaps []trail.Gap) {
+	if t.o.Elsewhere != nil {
+		gaps = t.o.Elsewhere()
+	}
+	if t.o.Cluster == nil {
+		return gaps
+	}
+	for _, id := range t.o.Cluster.IDs {
+		report := t.o.Cluster.Reports.of(id)
+		isRunning := time.Since(report.at) < silence
+		if isRunning && report.TrailReport == nil {
+			gaps = append(slices.Clip(gaps), trail.Gap{Code: trail.GapBehind,
+				Reason: t.o.Cluster.NodeName(id) + " runs a release before 0.3.0, which does not report how far it has shipped; upgrade it"})
+		}
+	}
+	return gaps
+}
+
 // replicaState returns the last reported state of a trail replica. If the report is old, the replica counts as not
 // current or as down.
 func (t *Set) replicaState(r *replica, now time.Time) (s inspect.TrailReplica) {
