@@ -61,7 +61,7 @@ func start(t *testing.T, version string, acl bool, timerDelay, levelDelay time.D
 	f.cluster = harness.StartCluster(t, options)
 	f.console = f.cluster.Nodes[2].Console
 	f.startApplications(version, timerDelay, credentials...)
-	f.cluster.AwaitBalanced() // a step is refused while a broker group changes its leader
+	f.cluster.AwaitBalanced() // a migration step is rejected while a broker group changes its leader
 	return f
 }
 

@@ -55,8 +55,8 @@ func TestUpgradeAddsATrailReplica(t *testing.T) {
 	}
 }
 
-// awaitGapOfThird waits until the node's searches have, or lack, a gap for node 3 that has no start. The old release does not
-// say how far it has shipped, so none of its records may be taken for absent.
+// awaitGapOfThird waits until n's search results include an unbounded gap for node 3, or no longer do if want is false.
+// The old release does not report its shipping progress, so any of its records may still be missing.
 func awaitGapOfThird(t *testing.T, n *harness.Node, want bool) {
 	testenv.Await(t, fmt.Sprintf("node %d to report a gap for node 3: %v", n.ID, want), func() error {
 		var search struct{ Coverage trail.Coverage }

@@ -11,8 +11,8 @@ import (
 	chproto "github.com/ClickHouse/ch-go/proto"
 )
 
-// driverAdapter changes two things in the requests of clickhouse-go. It passes their deadlines on to the server, and it greets
-// an embedded engine in a way that every release understands.
+// driverAdapter changes two things in the requests of clickhouse-go. It passes their deadlines to the server, and it
+// replaces the handshake query with one that the embedded engines of all releases support.
 type driverAdapter struct {
 	*http.Transport
 	toEngine bool
@@ -25,7 +25,7 @@ func (o *Options) adapt(t *http.Transport) driverAdapter {
 func (a driverAdapter) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = limitToDeadline(r)
 	if a.toEngine && isHello(r) {
-		return a.greetEngine(r)
+		return a.handshakeWithEngine(r)
 	}
 	return a.Transport.RoundTrip(r)
 }
@@ -49,7 +49,7 @@ func limitToDeadline(r *http.Request) *http.Request {
 	return r
 }
 
-// hello is the query that the driver sends when it connects. Engines before 0.7.0 know only shortHello.
+// hello is the query that the driver sends when it connects. Engines before 0.7.0 support only shortHello.
 const (
 	hello      = "SELECT displayName(), version(), revision(), serverTimezone(), toUInt8(getSetting('readonly'))"
 	shortHello = "SELECT displayName(), version(), revision(), timezone()"
@@ -71,10 +71,10 @@ func isHello(r *http.Request) bool {
 // columnCountAt is the position of the number of columns in a Native block, after the block's info.
 const columnCountAt = 8
 
-// greetEngine sends shortHello in place of hello, and adds the missing column to the response. Without it, an upgraded
+// handshakeWithEngine sends shortHello in place of hello, and adds the missing column to the response. Without it, an upgraded
 // node could not read or write the trail on a node that has yet to be upgraded. The response must be uncompressed, so
 // driverOptions must not turn compression on.
-func (a driverAdapter) greetEngine(r *http.Request) (*http.Response, error) {
+func (a driverAdapter) handshakeWithEngine(r *http.Request) (*http.Response, error) {
 	_ = r.Body.Close() // it is in memory
 	short, err := http.NewRequestWithContext(r.Context(), r.Method, r.URL.String(), strings.NewReader(shortHello))
 	if err != nil {

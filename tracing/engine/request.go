@@ -255,7 +255,7 @@ func (q *request) outputFormat() string {
 const (
 	// hello is the query that clickhouse-go sends when it connects.
 	hello = "SELECT displayName(), version(), revision(), serverTimezone(), toUInt8(getSetting('readonly'))"
-	// shortHello is what it sent before its version 2.52. Nodes still send it, because engines before 0.7.0 know no other.
+	// shortHello is the query of clickhouse-go before 2.52. Nodes still send it, because engines before 0.7.0 require it.
 	shortHello = "SELECT displayName(), version(), revision(), timezone()"
 )
 
@@ -294,7 +294,7 @@ func (f *front) helloBlock(q *request) []byte {
 	b.PutString(f.timezone)
 	if q.text == hello {
 		column("readonly", "UInt8")
-		b.PutUInt8(0) // the driver asks whether it may send settings, which the read-only socket accepts too
+		b.PutUInt8(0) // 0 lets the driver send settings, which even the read-only socket accepts
 	}
 	return b.Buf
 }

@@ -384,7 +384,7 @@ func (k *keeper) progressOf(id uint64, r report) inspect.TrailProgress {
 		return r.Shipped[k.replica.node]
 	case !r.at.IsZero() && k.replica.node == k.t.o.Cluster.TrailNode:
 		// A node that runs an earlier release ships only to this replica and reports no progress. Assume that it keeps
-		// up, so that the replica stays in use. Set.elsewhere keeps answers from relying on that.
+		// up, so that the replica stays in use. Set.elsewhere adds a gap, so query results do not rely on this.
 		return inspect.TrailProgress{ToMicros: r.at.UnixMicro(), Logs: k.t.o.Cluster.GroupsLedBy(id)}
 	}
 	return inspect.TrailProgress{}

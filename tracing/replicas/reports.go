@@ -56,8 +56,8 @@ func (r *Reports) of(node uint64) report {
 	return r.byNode[node]
 }
 
-// elsewhere adds a gap to Options.Elsewhere for each running node that does not report how far it has shipped. Without it, a
-// delivery that such a node has yet to ship would count as one that never happened.
+// elsewhere returns the gaps from Options.Elsewhere, plus one for each running node that does not report its shipping
+// progress. Otherwise a delivery that such a node has not shipped yet would count as never having happened.
 func (t *Set) elsewhere() (gaps []trail.Gap) {
 	if t.o.Elsewhere != nil {
 		gaps = t.o.Elsewhere()
@@ -70,7 +70,7 @@ func (t *Set) elsewhere() (gaps []trail.Gap) {
 		isRunning := time.Since(report.at) < silence
 		if isRunning && report.TrailReport == nil {
 			gaps = append(slices.Clip(gaps), trail.Gap{Code: trail.GapBehind,
-				Reason: t.o.Cluster.NodeName(id) + " runs a release before 0.3.0, which does not report how far it has shipped; upgrade it"})
+				Reason: t.o.Cluster.NodeName(id) + " runs a release before 0.3.0, which does not report its progress in writing the trail; upgrade it"})
 		}
 	}
 	return gaps

@@ -84,7 +84,7 @@ func Pack(file []byte) ([]byte, error) {
 		return nil, err
 	}
 	var b bytes.Buffer
-	// At the default level, some values that earlier releases accepted would exceed the limit.
+	// Go 1.27's default level compresses less, so values that earlier releases accepted could exceed the size limit.
 	z, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // only an invalid level fails
 	_, _ = z.Write(plain)                                 // writes to a bytes.Buffer do not fail
 	_ = z.Close()

@@ -46,7 +46,7 @@ func (s *State) EncodeSetting() ([]byte, error) {
 		return nil, tooLargeForSetting(int64(len(plain)), maxSettingJSON)
 	}
 	var b bytes.Buffer
-	// At the default level, some values that earlier releases accepted would exceed the limit.
+	// Go 1.27's default level compresses less, so values that earlier releases accepted could exceed the size limit.
 	z, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // only an invalid level fails
 	_, _ = z.Write(plain)                                 // writes to a bytes.Buffer do not fail
 	_ = z.Close()

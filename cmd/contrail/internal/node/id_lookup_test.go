@@ -95,7 +95,7 @@ func (f *idFixture) send(topic, id, body string, more ...string) {
 		"bornTimestamp", strconv.FormatInt(time.Now().UnixMilli(), 10), "properties", string(properties))
 }
 
-// expect reports the error that check returns. It first checks again for as long as the unexpected response says that the trail is
+// expect reports the error that check returns. It retries first while the unexpected response reports that the trail is
 // behind, as it can be on a busy machine.
 func (f *idFixture) expect(check func() (response string, err error)) {
 	f.t.Helper()
