@@ -98,12 +98,17 @@ func cutLength(b []byte) int {
 
 // isWellFormed reports whether b consists of assigned characters, with no control characters other than tabs and line breaks.
 func isWellFormed(b []byte) bool {
-	for _, c := range b { // no longer character has such a byte
+	return !hasControls(b) && !bytes.ContainsRune(FromGBK(TrimPartialGBK(b)), utf8.RuneError)
+}
+
+// hasControls reports whether b has ASCII control characters other than tabs and line breaks. In GBK, no longer character has such a byte.
+func hasControls(b []byte) bool {
+	for _, c := range b {
 		if c == 0x7F || c < ' ' && c != '\t' && c != '\n' && c != '\r' {
-			return false
+			return true
 		}
 	}
-	return !bytes.ContainsRune(FromGBK(TrimPartialGBK(b)), utf8.RuneError)
+	return false
 }
 
 // FromGBK converts b to UTF-8. Invalid bytes become U+FFFD.

@@ -1,5 +1,5 @@
-// Package charset recognizes GBK, in which Java up to version 17 encodes text on a Chinese Windows. Neither a message body nor an
-// uploaded file declares its encoding, so the package judges by which characters are common.
+// Package charset recognizes GBK and Windows-1252, in which Java up to version 17 encodes text on a Chinese or a Western Windows. Neither
+// a message body nor an uploaded file declares its encoding, so the package judges by which characters are common.
 package charset
 
 import (

@@ -60,7 +60,7 @@ func compileCondition(source string) (cel.Program, error) {
 type subject struct {
 	v    message.View
 	body *bodies.Body
-	hint gbkHint
+	hint encodingHint
 
 	values   map[string]any
 	usedBody bool // whether the condition used the body or its text

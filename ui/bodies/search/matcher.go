@@ -25,7 +25,7 @@ type Matcher struct {
 	finder    *finder     // nil without text
 	condition cel.Program // nil without a condition
 	// Hints from the text and from the condition.
-	textHint, conditionHint gbkHint
+	textHint, conditionHint encodingHint
 
 	decoder bodies.Decoder
 	body    bodies.Body // of the current message
@@ -34,7 +34,7 @@ type Matcher struct {
 
 // NewMatcher compiles a query. It fails if the condition is invalid.
 func NewMatcher(q Query) (m *Matcher, err error) {
-	m = &Matcher{values: map[string]any{}, textHint: newGBKHint(q.Text), conditionHint: newGBKHint(q.Condition)}
+	m = &Matcher{values: map[string]any{}, textHint: newEncodingHint(q.Text), conditionHint: newEncodingHint(q.Condition)}
 	if q.Text != "" {
 		m.finder = newFinder(q.Text, q.MatchCase)
 	}
@@ -93,14 +93,20 @@ func (m *Matcher) find(b *bodies.Body) (in []byte, at int) {
 		return in, at
 	}
 	// A match is looked up again in a GBK body, so that its excerpt is readable.
-	worthConverting := at >= 0 || m.textHint.mayFindMore(b.Plain)
-	if worthConverting && m.textHint.isGBK(b.Plain) {
+	worthConverting := at >= 0 || m.textHint.mayFindInGBK(b.Plain)
+	isGBK := worthConverting && m.textHint.isGBK(b.Plain)
+	if isGBK {
 		if inGBK, atInGBK := m.finder.find(charset.FromGBK(b.Plain)); atInGBK >= 0 {
 			return inGBK, atInGBK
 		}
 		// The encoding is only a guess: UTF-8 with a cut character can be valid GBK too. A match in the plain bytes therefore counts,
 		// although it may start in the middle of a GBK character.
-		return m.finder.find(b.Plain)
+		in, at = m.finder.find(b.Plain)
+	}
+	// An accented letter on its own would match half of a GBK character, but a word would hardly do so.
+	isSpecific := !isGBK || len(m.textHint.westernWords) > 0
+	if at < 0 && isSpecific && m.textHint.mayBeWestern(b.Plain) {
+		return m.finder.find(charset.FromWestern(b.Plain))
 	}
 	return in, at
 }

@@ -66,6 +66,43 @@ func TestMatchGBK(t *testing.T) {
 	}
 }
 
+func TestMatchWestern(t *testing.T) {
+	const order = "{\"buyer\":\"M\xfcller\",\"city\":\"Z\xfcrich\",\"total\":\"5 \x80\"}" // from iconv
+	const decodedOrder = `{"buyer":"Müller","city":"Zürich","total":"5 €"}`
+	for _, c := range []struct {
+		q          Query
+		body, want string // want is the excerpt, or empty if there is no match
+	}{
+		{Query{Text: "Müller"}, order, decodedOrder},
+		{Query{Text: "ZÜRICH"}, order, decodedOrder},
+		{Query{Text: "ZÜRICH", MatchCase: true}, order, ""},
+		{Query{Text: "5 €"}, order, decodedOrder},
+		{Query{Text: "Möller"}, order, ""},
+		{Query{Text: "café"}, "caf\xe9", "café"}, // its end could also be cut UTF-8
+		{Query{Text: "Ã"}, "Zürich", ""},         // C3, the first byte of ü
+		{Query{Text: "Õ"}, zhangSan, ""},         // D5, the first byte of 张
+		{Query{Text: "è"}, "订单\xe5\x8d1", ""},    // E8, the first byte of 订
+		{Query{Text: "é"}, "\x00\x01\xe9", ""},
+		{Query{Condition: `body.buyer == "Müller"`}, order, decodedOrder},
+		{Query{Condition: `body.buyer != "Müller"`}, order, ""},
+		{Query{Condition: `text.contains("Zürich")`}, order, decodedOrder},
+		{Query{Condition: `text.contains("Zürich")`}, "Zürich, Gen\xc3", "Zürich, Gen·"}, // cut UTF-8
+		{Query{Condition: `text.matches("(?i)MÜLLER")`}, "Müller, Gen\xc3", "Müller, Gen·"},
+		{Query{Condition: `text.contains("Привет") || text.contains("€")`}, "Привет, ми\xd1", "Привет, ми·"},
+		{Query{Text: "Ã"}, "Müller, Gen\xc3", ""},
+		{Query{Text: "Conceição"}, "CONCEI\xc7\xc3O", "CONCEIÇÃO"}, // C7 C3 is a common character in GBK
+		{Query{Condition: `body.name == "CONCEIÇÃO"`}, "{\"name\":\"CONCEI\xc7\xc3O\"}", `{"name":"CONCEIÇÃO"}`},
+		{Query{Condition: `text.contains("Lü")`}, zhangSan + " L\xa8\xb9", "张三 Lü"}, // GBK has ü too
+	} {
+		for _, v := range []message.View{plain(c.body), compressed(c.body)} {
+			got := matcher(t, c.q).match(t.Context(), v, nil)
+			if e := got.excerpt; got.matches != (c.want != "") || got.gap != "" || e.Before+e.Match+e.After != c.want {
+				t.Errorf("%+v in %q: got %+v, want %q", c.q, c.body, got, c.want)
+			}
+		}
+	}
+}
+
 // A search does not convert UTF-8, whether or not the text is there.
 func TestUTF8IsNotConverted(t *testing.T) {
 	v := plain(`{"buyer":"李四","city":"Zürich"}`)

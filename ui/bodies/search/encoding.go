@@ -1,0 +1,108 @@
+package search
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/bodies/charset"
+)
+
+var (
+	chineseRun = regexp.MustCompile(`\p{Han}+`)
+	// accentedWord matches a word that has both ASCII letters and other letters of Latin-1.
+	accentedWord = regexp.MustCompile(`\p{Latin}*([A-Za-z][À-ÿ]|[À-ÿ][A-Za-z])\p{Latin}*`)
+)
+
+// An encodingHint holds what a text or a condition suggests about the encoding of the bodies that it is meant to match.
+type encodingHint struct {
+	isASCII bool // whether the whole text or condition is ASCII
+	// words holds its Chinese words, in GBK. A body that contains one is probably in GBK, even if its characters alone do not show that.
+	words [][]byte
+	// western holds its characters such as ü and €, whose bytes differ between UTF-8 and Windows-1252.
+	western string
+	// westernWords holds its accented words, in Windows-1252. Some also read as GBK: the ÇÃ in CONCEIÇÃO is a common character there.
+	westernWords [][]byte
+}
+
+func newEncodingHint(text string) encodingHint {
+	h := encodingHint{isASCII: !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })}
+	for _, r := range text {
+		if charset.IsWestern(r) {
+			h.western += string(r)
+		}
+	}
+	for _, word := range chineseRun.FindAllString(text, -1) {
+		h.words = append(h.words, charset.ToGBK(word))
+	}
+	for _, word := range accentedWord.FindAllString(text, -1) {
+		if encoded, ok := charset.ToWestern(word); ok {
+			h.westernWords = append(h.westernWords, encoded)
+		}
+	}
+	return h
+}
+
+// mayFindInGBK reports whether a text that is not in a body's bytes can be in their conversion from GBK. It saves a search from
+// examining the encoding of most bodies.
+func (h encodingHint) mayFindInGBK(body []byte) bool {
+	if len(h.words) > 0 {
+		return h.evidence(body) > 0
+	}
+	return !h.isASCII && !utf8.Valid(body)
+}
+
+// strongEvidence is the length of two Chinese characters. The bytes of a single one occur in many bodies by chance.
+const strongEvidence = 4
+
+// evidence returns the total length of the words whose bytes are in body.
+func (h encodingHint) evidence(body []byte) (n int) {
+	for _, word := range h.words {
+		if bytes.Contains(body, word) {
+			n += len(word)
+		}
+	}
+	return n
+}
+
+// isGBK reports whether to read a body as GBK.
+func (h encodingHint) isGBK(body []byte) bool {
+	switch evidence := h.evidence(body); {
+	case evidence == 0:
+		return charset.IsGBK(body)
+	case utf8.Valid(body):
+		return charset.IsGBK(body) || evidence >= strongEvidence && charset.MayBeGBK(body)
+	default: // strong evidence also finds the strings in a binary body, as for UTF-8
+		return evidence >= strongEvidence || charset.MayBeGBK(body)
+	}
+}
+
+// mayBeWestern reports whether it is worth reading a body as Windows-1252. Many encodings of one byte per character look alike,
+// so the query must have Western characters. A body that has one of them in UTF-8 is only damaged.
+func (h encodingHint) mayBeWestern(body []byte) bool {
+	return h.western != "" && charset.MayBeWestern(body) && !bytes.ContainsAny(body, h.western)
+}
+
+func (h encodingHint) hasWesternWord(body []byte) bool {
+	return slices.ContainsFunc(h.westernWords, func(word []byte) bool { return bytes.Contains(body, word) })
+}
+
+// text returns the JSON form of a Protobuf body, a GBK or Windows-1252 body in UTF-8, and any other body as it is.
+func (h encodingHint) text(b *bodies.Body) []byte {
+	if b.Type != "" {
+		return b.Text
+	}
+	mayBeWestern := h.mayBeWestern(b.Plain)
+	switch {
+	case mayBeWestern && h.hasWesternWord(b.Plain):
+		return charset.FromWestern(b.Plain)
+	case h.isGBK(b.Plain):
+		return charset.FromGBK(b.Plain)
+	case mayBeWestern:
+		return charset.FromWestern(b.Plain)
+	}
+	return b.Plain
+}
