@@ -30,8 +30,7 @@ var number = regexp.MustCompile(`^[0-9]{3,30}$`)
 
 // Find implements trail.Finder.
 func (s *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts, err error) {
-	whole := s // a report is matched to deliveries that may not be stored yet
-	s, err = s.onlyStored().steady(ctx)
+	s, err = s.steady(ctx)
 	if err != nil {
 		return found, err
 	}
@@ -53,8 +52,8 @@ func (s *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts
 			return err
 		},
 		func(ctx context.Context) (err error) {
-			if q.Errors && whole.HasReports(ctx) {
-				found.Errors, err = whole.findErrors(ctx, q)
+			if q.Errors && s.HasReports(ctx) {
+				found.Errors, err = s.findErrors(ctx, q)
 			}
 			return err
 		},

@@ -153,6 +153,11 @@ func everydayQuestions(ctx context.Context, s *Reader, from, to int64) map[strin
 		q.FromMicros, q.ToMicros = cmp.Or(q.FromMicros, from), to
 		return func() (any, error) { return matches(s.Search(ctx, q)) }
 	}
+	find := func(text string) func() (any, error) {
+		return func() (any, error) {
+			return result(s.Find(ctx, trail.FindQuery{Text: text, FromMicros: from, ToMicros: to, Limit: 30, Errors: true}))
+		}
+	}
 	sample := func(q trail.SampleQuery) func() (any, error) {
 		q.FromMicros, q.ToMicros = from, to
 		return func() (any, error) {
@@ -335,6 +340,10 @@ func everydayQuestions(ctx context.Context, s *Reader, from, to int64) map[strin
 		"count of failures": func() (any, error) {
 			return anyOrder(visited(func(visit func(*trail.Copies) error) error { return s.CountFailures(ctx, history, visit) }))
 		},
+		"find keys":        find("EY-1"),
+		"find a rejection": find("REJECTED"),
+		"find a number":    find("310"),
+		"find a tag":       find("AI"),
 		"repeats": func() (any, error) {
 			return visited(func(visit func(*trail.Copies) error) error { return s.Repeats(ctx, history, visit) })
 		},

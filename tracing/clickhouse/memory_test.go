@@ -124,7 +124,7 @@ func otherQuestions(ctx context.Context, s *Reader, from, to int64) map[string]f
 			return []any{m.Messages, m.Histogram}, err
 		}
 	}
-	find := func(text string) func() (any, error) {
+	findError := func(text string) func() (any, error) {
 		return func() (any, error) {
 			return result(s.Find(ctx, trail.FindQuery{Text: text, FromMicros: from, ToMicros: to, Limit: 30, Errors: true}))
 		}
@@ -156,12 +156,8 @@ func otherQuestions(ctx context.Context, s *Reader, from, to int64) map[string]f
 	return map[string]func() (any, error){
 		"search a group":    search(trail.Query{Group: "billing", Tag: "new"}),
 		"search an error":   search(trail.Query{Error: "e1", Topic: "orders"}),
-		"find keys":         find("EY-1"),
-		"find a rejection":  find("REJECTED"),
-		"find a number":     find("310"),
-		"find a tag":        find("AI"),
-		"find an error":     find("no rate 1"),
-		"find a cause":      find("timeout"),
+		"find an error":     findError("no rate 1"),
+		"find a cause":      findError("timeout"),
 		"select":            selected(trail.Selection{Query: period}, &trail.Message{AppendedMicros: at + 90*second}),
 		"select IDs":        selected(trail.Selection{Query: period, IDs: ids}, nil),
 		"select acks":       selected(trail.Selection{Query: period, Acknowledged: true}, nil),
