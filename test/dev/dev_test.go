@@ -94,6 +94,13 @@ func TestAnOrdinaryFirstMessageLeavesItsTopicMixed(t *testing.T) {
 	}
 }
 
+func TestNoTopicAppearsWithoutAutomaticCreation(t *testing.T) {
+	t.Parallel()
+	newRun(t, `if $contrail produce by-broker hello; then exit 8; fi
+		if $contrail produce by-route hello --name-server $NAMESRV_ADDR; then exit 9; fi
+		$contrail topic create orders && $contrail produce orders hello`, "--set=log.autoCreateTopic=false", "--set=log.createOnLookup=false").finish(t, 0)
+}
+
 func TestAConsumerThatStartsFirstNeedsNoRoutePoll(t *testing.T) {
 	t.Parallel()
 	// Clients poll for routes every 30 s, so the wait would time out if the topic or the retry topic had been missing.
