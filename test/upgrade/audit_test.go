@@ -23,10 +23,7 @@ import (
 // TestRulesSilencesAndAuditLogSurvive makes changes while a cluster is upgraded node by node. The rules, silences and
 // audit records must then survive a leader change, a downgrade of all nodes, another upgrade, and a backup and restore.
 func TestRulesSilencesAndAuditLogSurvive(t *testing.T) {
-	old := os.Getenv("CONTRAIL_OLD")
-	if old == "" {
-		t.Fatal("CONTRAIL_OLD must name the program of an older release: run `make upgrade`")
-	}
+	old := oldProgram(t)
 	meta := harness.Groups[0]
 	c := harness.StartCluster(t, harness.ClusterOptions{Program: old})
 	c.AwaitBalanced()

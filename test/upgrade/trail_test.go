@@ -17,10 +17,7 @@ import (
 // TestUpgradeAddsATrailReplica upgrades a cluster whose trail is on the first node, without changing its configuration,
 // and then loses that node. Messages are consumed before the upgrade and while the versions are mixed.
 func TestUpgradeAddsATrailReplica(t *testing.T) {
-	old := os.Getenv("CONTRAIL_OLD")
-	if old == "" {
-		t.Fatal("CONTRAIL_OLD must name the program of an older release: run `make upgrade`")
-	}
+	old := oldProgram(t)
 	c := harness.StartCluster(t, harness.ClusterOptions{Program: old, Trail: "embedded"})
 	first, standby, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	c.AwaitInSync()
@@ -39,9 +36,7 @@ func TestUpgradeAddsATrailReplica(t *testing.T) {
 	}
 	consume()
 	for _, n := range []*harness.Node{standby, first, third} {
-		if code := n.Stop(); code != 0 {
-			t.Fatalf("node %d exited with status %d", n.ID, code)
-		}
+		mustStop(t, n)
 		n.Program = harness.Binary(t)
 		n.Start()
 		c.AwaitInSync()
@@ -52,6 +47,49 @@ func TestUpgradeAddsATrailReplica(t *testing.T) {
 	first.Kill()
 	for _, key := range keys {
 		third.AwaitConsumed(key, "node-1")
+	}
+}
+
+// An old node keeps a delivery record in its journal until it can write to the trail. The record must arrive whether that node
+// goes on running, or is upgraded before the trail is back.
+func TestAnOldNodesUnshippedDeliveriesArrive(t *testing.T) {
+	c := harness.StartCluster(t, harness.ClusterOptions{Program: oldProgram(t), Trail: "embedded"})
+	first, third := c.Nodes[0], c.Nodes[2]
+	c.AwaitInSync()
+	third.Contrail("topic", "create", "orders", "--queues", "1", "--groups", "broker-c")
+	consumeWithoutTrail := func(key string) {
+		c.AwaitBalanced() // the third node leads broker-c, so it makes the delivery
+		mustStop(t, first)
+		c.Leader(harness.Groups[0]) // the first node led the meta group
+		third.Contrail("produce", "orders", "paid", "--key", key)
+		third.Contrail("consume", "orders", "--group", "billing", "--count", "1")
+	}
+
+	consumeWithoutTrail("order-1")
+	first.Program = harness.Binary(t)
+	first.Start()
+	first.AwaitConsumed("order-1", "")
+
+	consumeWithoutTrail("order-2")
+	mustStop(t, third)
+	third.Program = harness.Binary(t)
+	first.Start()
+	third.Start()
+	first.AwaitConsumed("order-2", "")
+}
+
+func oldProgram(t *testing.T) string {
+	old := os.Getenv("CONTRAIL_OLD")
+	if old == "" {
+		t.Fatal("CONTRAIL_OLD must name the program of an older release: run `make upgrade`")
+	}
+	return old
+}
+
+func mustStop(t *testing.T, n *harness.Node) {
+	t.Helper()
+	if code := n.Stop(); code != 0 {
+		t.Fatalf("node %d exited with status %d", n.ID, code)
 	}
 }
 
