@@ -12,6 +12,8 @@ FROM    ?= 1
 FUZZ    ?= 60s
 BATCH   ?= batch1
 OF      ?= 24.8
+# WITHIN=./broker/ limits the unit tests to the packages in that directory.
+WITHIN  :=
 UI      := ui/web
 NPM     := $(UI)/node_modules/.package-lock.json
 SOURCES := $(shell find $(UI)/src $(UI)/public $(UI)/index.html $(UI)/vite.config.ts $(UI)/package-lock.json ui/api/openapi.json -type f ! -name schema.ts 2>/dev/null)
@@ -26,7 +28,7 @@ FETCHED := $(or $(CONTRAIL_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/contrai
 export PATH := $(PATH):$(FETCHED)/bin
 CODE    := alerts broker cmd dashboards deploy diagnostics test tracing ui
 
-packages    = $(or $(shell GO=$(GO) test/scripts/packages.sh $(1)),$(error cannot list the packages))
+packages    = $(or $(shell GO=$(GO) WITHIN=$(WITHIN) test/scripts/packages.sh $(1)),$(error cannot list the packages))
 # Collecting garbage only near a memory limit saves a quarter of the CPU time of the compiler, the linker and the linters.
 TOOLENV     = env GOGC=off GOMEMLIMIT=1GiB
 # `make lint` runs go vet. The compiler and the linker yield to the tests that are already running.
@@ -95,9 +97,11 @@ test: ## unit tests and one end-to-end pass; needs only Go and Node
 test-integration: tools ## the race detector, official clients, failover, incidents and the browser
 	@test/scripts/stages.sh $(INTEGRATION)
 
-# The slow tests come first, because CI does not run them and so they are the most likely to fail. race-all includes race.
-test-all: tools-all ## every slow test, then all other tiers; resumes unless FRESH=1; needs root
-	@SAMPLE=all test/scripts/stages.sh --keep-going --resume $(ALL) lint demo $(TEST) $(filter-out race,$(INTEGRATION))
+# The slow tests come first, because CI does not run them and so they are the most likely to fail.
+# race-all includes race, and exhaustive runs the tests of unit-go and no-race at full size, except for those in test/.
+test-all: tools-all ## every slow test, then all other tiers; resumes unless FRESH=1; STAGES=a,b selects; needs root
+	@SAMPLE=all test/scripts/stages.sh --keep-going --resume $(ALL) lint demo 'unit-go no-race WITHIN=./test/' \
+		$(filter-out unit-go race no-race,$(TEST) $(INTEGRATION))
 
 test-deps: ## install the Debian packages for test-integration, or with TIER=all for test-all; needs root
 	@test/scripts/deps.sh install $(or $(TIER),integration)

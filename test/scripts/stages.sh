@@ -4,7 +4,8 @@
 # Runs make targets one after the other and prints the result and the time of each. A stage may have several targets and variables, as in
 # 'fuzz FUZZ=2s'. The first failure ends the run, unless --keep-going is given.
 #
-# With --resume, a stage that has already passed on the same files is skipped, unless FRESH is set.
+# With --resume, a stage that has already passed on the same files is skipped, unless FRESH is set. If STAGES names some targets, only
+# the stages that have one of them run, so that several terminals or machines can share the work.
 #
 # A stage that starts with + runs beside the following ones at the lowest priority, and its output is printed at the end.
 # It may stall for a minute, so use + only for a stage that does not depend on timing.
@@ -18,6 +19,12 @@ while true; do
     *) break ;;
   esac
   shift
+done
+wanted=()
+if $resume; then IFS=', ' read -ra wanted <<< "${STAGES:-}"; fi
+targets=$(tr ' ' '\n' <<< "${*#+}" | grep -vE '^-|=' | xargs)
+for target in "${wanted[@]}"; do
+  [[ " $targets " == *" $target "* ]] || { echo "unknown stage $target in STAGES: must be one of $targets" >&2; exit 2; }
 done
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -33,7 +40,7 @@ tree() {
 
 # options prints what changes a stage besides the files: make's flags and variables, and the variables that the tests read.
 options() {
-  tr ' ' '\n' <<< "${MAKEFLAGS:-}" | grep -vE '^(FRESH=|--jobserver|--$|$)'
+  sed 's/\\ /,/g' <<< "${MAKEFLAGS:-}" | tr ' ' '\n' | grep -vE '^(FRESH=|STAGES=|--jobserver|--$|$)'
   env | grep -E '^(SAMPLE|SEEDS|FROM|FUZZ|FLAGS|ONLY|APACHE|GO|GOFLAGS|CHAOS_[A-Z]*|CONTRAIL_BINARY|CONTRAIL_TEST_[A-Z_]*)=' | sort
 }
 
@@ -44,7 +51,6 @@ if $resume && tested=$(tree 2> /dev/null); then
   read -r selection _ < <(options | cksum)
   passed=${CONTRAIL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/contrail}/passed/$tested-$selection
   mkdir -p "$(dirname "$passed")"
-  if [ -n "${FRESH:-}" ]; then rm -f "$passed"; fi
   touch "$passed"
 elif $resume; then
   echo "This is not a git clone, so every stage runs."
@@ -65,6 +71,21 @@ remember() {
   fi
 }
 
+# selected STAGE succeeds if STAGES is empty or names one of the stage's targets.
+selected() {
+  local target
+  [ ${#wanted[@]} -gt 0 ] || return 0
+  for target in "${wanted[@]}"; do
+    if [[ " $1 " == *" $target "* ]]; then return 0; fi
+  done
+  return 1
+}
+
+# forget STAGE removes a stage from those that have passed.
+forget() {
+  awk -F '\t' -v stage="$1" '$1 != stage' "$passed" > "$work/kept" && cat "$work/kept" > "$passed"
+}
+
 # run NICENESS STAGE runs a stage and adds its line to the summary.
 run() {
   local arguments seconds started=$SECONDS result=ok
@@ -74,12 +95,22 @@ run() {
     echo "$(line "${arguments[0]}" ok "$seconds"), in an earlier run" >> "$work/summary"
     return 0
   fi
+  if ! selected "$2"; then
+    printf '%-16s not run\n' "${arguments[0]}" >> "$work/summary"
+    return 0
+  fi
   echo "=== make $2"
   nice -n "$1" make "${arguments[@]}" || result=FAILED
   seconds=$((SECONDS - started))
   line "${arguments[0]}" $result $seconds >> "$work/summary"
   [ $result = ok ] && remember "$2" $seconds
 }
+
+if [ -n "$passed" ] && [ -n "${FRESH:-}" ]; then
+  for stage in "${@#+}"; do
+    if selected "$stage"; then forget "$stage"; fi
+  done
+fi
 
 status=0 background=()
 for stage in "$@"; do
@@ -97,8 +128,15 @@ for i in "${!background[@]}"; do
   wait "${background[i]}" || status=1
   cat "$work/$i"
 done
-[ $status = 0 ] && result=ok || result=FAILED
+if [ $status != 0 ]; then
+  result=FAILED
+elif grep -q 'not run$' "$work/summary"; then
+  result=partly
+else
+  result=ok
+fi
 echo
 cat "$work/summary"
 line total $result $SECONDS
+[ -z "$passed" ] || echo "The stages that have passed on these files are listed in $passed."
 exit $status

@@ -25,29 +25,34 @@ func TestStagesResume(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shell(`mkdir -p test/scripts && cp "` + script + `" test/scripts && printf 'ran\nfixed\n' > .gitignore
+	shell(`mkdir -p test/scripts && cp "` + script + `" test/scripts && printf 'ran\nfixed\nprinted\n' > .gitignore
 printf 'a b:\n\tprintf $@ >> ran\nc d:\n\tprintf $@ >> ran; test -e fixed\nedit:\n\tprintf e >> ran; touch edited\n' > Makefile
 git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm first`)
 	for _, step := range []struct{ name, before, stages, want string }{
-		{"first run", "", "a c +b", "acb 1"},
-		{"only the failure is repeated", "", "a c +b", "c 1"},
-		{"it passes", "touch fixed;", "a c +b", "c 0"},
-		{"nothing is left", "", "a c +b", " 0"},
-		{"a selection is not a full run", "SEEDS=1", "a", "a 0"},
-		{"nor is a run of another program", "CONTRAIL_BINARY=other", "a", "a 0"},
-		{"errors are ignored", "rm fixed; MAKEFLAGS=i", "d", "d 0"},
-		{"that is not a pass", "", "d", "d 1"},
-		{"fresh, as make passes it", "touch fixed; MAKEFLAGS=' -- FRESH=1' FRESH=1", "d", "d 0"},
-		{"that is a pass", "", "d", " 0"},
-		{"fresh", "FRESH=1", "a c +b", "acb 0"},
-		{"a new file", "touch new;", "a", "a 0"},
-		{"the same files in another commit", "git add new; git -c user.name=t -c user.email=t@localhost commit -qm new;", "a", " 0"},
-		{"files change during a stage", "", "edit", "e 0"},
-		{"that stage has not passed", "rm edited;", "edit", "e 0"},
+		{"first run", "", "a c +b", "acb 1 FAILED"},
+		{"only the failure is repeated", "", "a c +b", "c 1 FAILED"},
+		{"it passes", "touch fixed;", "a c +b", "c 0 ok"},
+		{"nothing is left", "", "a c +b", " 0 ok"},
+		{"a selection is not a full run", "SEEDS=1", "a", "a 0 ok"},
+		{"nor is a run of another program", "CONTRAIL_BINARY=other", "a", "a 0 ok"},
+		{"errors are ignored", "rm fixed; MAKEFLAGS=i", "d", "d 0 ok"},
+		{"that is not a pass", "", "d", "d 1 FAILED"},
+		{"fresh, as make passes it", "touch fixed; MAKEFLAGS=' -- FRESH=1' FRESH=1", "d", "d 0 ok"},
+		{"that is a pass", "", "d", " 0 ok"},
+		{"fresh", "FRESH=1", "a c +b", "acb 0 ok"},
+		{"some stages again", "FRESH=1 STAGES=b", "a c +b", "b 0 ok"},
+		{"some stages of new files", `touch some; MAKEFLAGS=' -- STAGES=a\ b' STAGES='a b'`, "a c +b", "ab 0 partly"},
+		{"the others follow", "", "a c +b", "c 0 ok"},
+		{"a misspelled stage", "STAGES=a,x", "a c +b", " 2 "},
+		{"a new file", "touch new;", "a", "a 0 ok"},
+		{"the same files in another commit", "git add new some; git -c user.name=t -c user.email=t@localhost commit -qm new;", "a", " 0 ok"},
+		{"files change during a stage", "", "edit", "e 0 ok"},
+		{"that stage has not passed", "rm edited;", "edit", "e 0 ok"},
 	} {
-		got := shell(": > ran; " + step.before + " test/scripts/stages.sh --keep-going --resume " + step.stages + ` > /dev/null 2>&1; status=$?; printf "$(cat ran) $status"`)
+		got := shell(": > ran; " + step.before + " test/scripts/stages.sh --keep-going --resume " + step.stages + ` > printed 2>&1
+status=$?; printf "$(cat ran) $status $(awk '$1 == "total" { print $2 }' printed)"`)
 		if got != step.want {
-			t.Errorf("%s: the stages that ran and the status are %q, want %q", step.name, got, step.want)
+			t.Errorf("%s: the stages that ran, the status and the total are %q, want %q", step.name, got, step.want)
 		}
 	}
 }
