@@ -24,7 +24,8 @@ type encodingHint struct {
 	words [][]byte
 	// western holds its characters such as ü and €, whose bytes differ between UTF-8 and Windows-1252.
 	western string
-	// westernWords holds its accented words, in Windows-1252. Some also read as GBK: the ÇÃ in CONCEIÇÃO is a common character there.
+	// westernWords holds its longer accented words, in Windows-1252. They are found even in a binary body, and in one that reads as
+	// GBK: the ÇÃ in CONCEIÇÃO is a common character there.
 	westernWords [][]byte
 }
 
@@ -39,7 +40,7 @@ func newEncodingHint(text string) encodingHint {
 		h.words = append(h.words, charset.ToGBK(word))
 	}
 	for _, word := range accentedWord.FindAllString(text, -1) {
-		if encoded, ok := charset.ToWestern(word); ok {
+		if encoded, ok := charset.ToWestern(word); ok && len(encoded) >= strongEvidence {
 			h.westernWords = append(h.westernWords, encoded)
 		}
 	}
@@ -86,22 +87,31 @@ func (h encodingHint) mayBeWestern(body []byte) bool {
 	return h.western != "" && charset.MayBeWestern(body) && !bytes.ContainsAny(body, h.western)
 }
 
+// mayFindInWestern reports whether to search a body's conversion from Windows-1252. An accented letter on its own would match half of a
+// GBK character, or almost any binary body. A whole word hardly does so by chance.
+func (h encodingHint) mayFindInWestern(body []byte, isGBK bool) bool {
+	if len(h.westernWords) > 0 {
+		return !utf8.Valid(body)
+	}
+	return !isGBK && h.mayBeWestern(body)
+}
+
+// hasWesternWord reports whether a body that is not UTF-8 has the exact bytes of one of westernWords.
 func (h encodingHint) hasWesternWord(body []byte) bool {
-	return slices.ContainsFunc(h.westernWords, func(word []byte) bool { return bytes.Contains(body, word) })
+	return len(h.westernWords) > 0 && !utf8.Valid(body) &&
+		slices.ContainsFunc(h.westernWords, func(word []byte) bool { return bytes.Contains(body, word) })
 }
 
 // text returns the JSON form of a Protobuf body, a GBK or Windows-1252 body in UTF-8, and any other body as it is.
 func (h encodingHint) text(b *bodies.Body) []byte {
-	if b.Type != "" {
-		return b.Text
-	}
-	mayBeWestern := h.mayBeWestern(b.Plain)
 	switch {
-	case mayBeWestern && h.hasWesternWord(b.Plain):
+	case b.Type != "":
+		return b.Text
+	case h.hasWesternWord(b.Plain):
 		return charset.FromWestern(b.Plain)
 	case h.isGBK(b.Plain):
 		return charset.FromGBK(b.Plain)
-	case mayBeWestern:
+	case h.mayBeWestern(b.Plain):
 		return charset.FromWestern(b.Plain)
 	}
 	return b.Plain

@@ -83,6 +83,8 @@ func TestMatchWestern(t *testing.T) {
 		{Query{Text: "Õ"}, zhangSan, ""},         // D5, the first byte of 张
 		{Query{Text: "è"}, "订单\xe5\x8d1", ""},    // E8, the first byte of 订
 		{Query{Text: "é"}, "\x00\x01\xe9", ""},
+		{Query{Text: "müller"}, "\x00\x01M\xdcLLER\x00", "··MÜLLER·"},
+		{Query{Condition: `text.contains("MÜLLER")`}, "\x00\x01M\xdcLLER\x00", "··MÜLLER·"},
 		{Query{Condition: `body.buyer == "Müller"`}, order, decodedOrder},
 		{Query{Condition: `body.buyer != "Müller"`}, order, ""},
 		{Query{Condition: `text.contains("Zürich")`}, order, decodedOrder},

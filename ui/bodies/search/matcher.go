@@ -103,9 +103,7 @@ func (m *Matcher) find(b *bodies.Body) (in []byte, at int) {
 		// although it may start in the middle of a GBK character.
 		in, at = m.finder.find(b.Plain)
 	}
-	// An accented letter on its own would match half of a GBK character, but a word would hardly do so.
-	isSpecific := !isGBK || len(m.textHint.westernWords) > 0
-	if at < 0 && isSpecific && m.textHint.mayBeWestern(b.Plain) {
+	if at < 0 && m.textHint.mayFindInWestern(b.Plain, isGBK) {
 		return m.finder.find(charset.FromWestern(b.Plain))
 	}
 	return in, at
