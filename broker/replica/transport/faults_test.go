@@ -14,6 +14,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -189,6 +190,38 @@ func TestHalfOpenPeerIsNoticedByBothSides(t *testing.T) {
 	testenv.Eventually(t, "the acceptor notices", func() bool { return b.logged("nothing received for 700ms") })
 	if a.unreachableCount("g", 2) == 0 {
 		t.Error("the peer was not reported as unreachable")
+	}
+}
+
+// stallingSocket delays the return of its first Close until it is closed again, as if the closing goroutine had been preempted.
+type stallingSocket struct {
+	net.Conn
+	closes atomic.Int32
+	again  chan struct{}
+}
+
+func (s *stallingSocket) Close() error {
+	err := s.Conn.Close()
+	switch s.closes.Add(1) {
+	case 1:
+		<-s.again
+	case 2:
+		close(s.again)
+	}
+	return err
+}
+
+// The reader closes the socket, so a write fails too. That must not hide why the connection has ended.
+func TestAFailedReadIsReportedInsteadOfTheWriteThatItEnds(t *testing.T) {
+	a := startNode(t, options(1), shortTimeouts())
+	p := &peer{t: a.Transport, id: 2}
+	conn, other := net.Pipe()
+	defer other.Close()
+	socket := &stallingSocket{Conn: conn, again: make(chan struct{})}
+	defer socket.Close()
+	go func() { _, _ = other.Write(appendPing(nil, kindPing, 1)) }() // only pongs are valid
+	if err := p.serve(t.Context(), conn, socket); err == nil || errors.Is(err, io.ErrClosedPipe) {
+		t.Errorf("got %v, want the error about the frame", err)
 	}
 }
 

@@ -53,8 +53,8 @@ func (p *peer) serve(ctx context.Context, conn, socket net.Conn) error {
 	var readErr error
 	silent := make(chan struct{})
 	go func() {
-		defer close(silent)
 		readErr = p.readPongs(conn)
+		close(silent)  // first, so that a write that fails on the closed socket is not taken for the cause
 		socket.Close() // unblocks a pending write
 	}()
 	w.share()
