@@ -247,14 +247,16 @@ func TestManyGroupsKeepTheirOrder(t *testing.T) {
 			}
 		}
 	}
-	p := nodes[0].status(t, 2)
-	if p.SentMessages != 4*each || p.QueuedBytes != 0 || p.QueuedMessages != 0 || p.Dropped != 0 {
-		t.Errorf("%+v", p)
-	}
-	q := nodes[1].status(t, 1)
-	if q.ReceivedMessages != 4*each || q.ReceivedBytes != p.SentBytes {
-		t.Errorf("sent %+v, received %+v", p, q)
-	}
+	// The sender counts a batch after writing it, so its messages can arrive first.
+	testenv.Await(t, "both sides to count the messages", func() error {
+		p, q := nodes[0].status(t, 2), nodes[1].status(t, 1)
+		allSent := p.SentMessages == 4*each && p.QueuedBytes == 0 && p.QueuedMessages == 0 && p.Dropped == 0
+		allReceived := q.ReceivedMessages == 4*each && q.ReceivedBytes == p.SentBytes
+		if !allSent || !allReceived {
+			return fmt.Errorf("sent %+v, received %+v", p, q)
+		}
+		return nil
+	})
 }
 
 // Send writes a short message directly if nothing else is queued. If the socket takes only part of it, the writer
