@@ -208,7 +208,7 @@ tools-all:
 
 # The tests that call every API operation take too long under the race detector.
 race-all: library ## every package that has goroutines or locks, under the race detector
-	$(GOTEST) -count=1 -race -short -tags integration -p 3 -skip '^(TestMasking|TestTeamIsolation)$$' $(call packages,concurrent)
+	$(GOTEST) -timeout 90m -count=1 -race -short -tags integration -p 3 -skip '^(TestMasking|TestTeamIsolation)$$' $(call packages,concurrent)
 
 lint-darwin: ## go vet for macOS, of every package and its tests
 	GOOS=darwin GOARCH=arm64 $(GOVET) ./...
