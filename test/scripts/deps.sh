@@ -54,7 +54,7 @@ advice() {
     node | npm) echo "install Node.js 26 or later" ;;
     javac) echo "install JDK 25 or later" ;;
     mvn) echo "install Maven 3.10 or later" ;;
-    python3) echo "install Python 3.15 or later, with its module venv" ;;
+    python3) echo "install Python 3.14 or later, with its module venv" ;;
     micromamba) echo "install micromamba" ;;
     arm64-binfmt) echo "run \`make test-deps TIER=all\` as root to register QEMU for arm64 programs" ;;
     cgroup-v1) echo "boot with systemd.unified_cgroup_hierarchy=0; the chaos tests limit disk, memory and CPU with it" ;;
@@ -83,7 +83,7 @@ present() {
     cargo) at_least 1.100 cargo --version ;;
     javac) at_least 25 javac -version ;;
     mvn) at_least 3.10 mvn --batch-mode --version ;;
-    python3) at_least 3.15 python3 --version && python3 -c 'import venv, ensurepip' ;;
+    python3) at_least 3.14 python3 --version && python3 -c 'import venv, ensurepip' ;;
     cjk-fonts) [ -n "$(fc-list :lang=zh)" ] ;;
     libc6-dev) [ -e /usr/include/stdlib.h ] ;;
     arm64-binfmt) [ -e /proc/sys/fs/binfmt_misc/qemu-aarch64 ] ;;

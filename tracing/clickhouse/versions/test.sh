@@ -20,18 +20,19 @@ fi
 version=$1
 data=$(mktemp -d)
 trap 'rm -rf "$data"' EXIT
-python=$cache/clickhouse-$version/bin/python
-if [ ! -e "$cache/clickhouse-$version/complete" ]; then
-  rm -rf "$cache/clickhouse-$version"
-  case $version in
-    24.8 | 25.5) # these have no builds for a later Python
-      ../../../test/scripts/deps.sh need micromamba
-      micromamba create --yes --quiet --prefix "$cache/clickhouse-$version" --override-channels --channel conda-forge python=3.13 pip
-      ;;
-    *) python3 -m venv "$cache/clickhouse-$version" ;;
-  esac
-  "$python" -m pip install --quiet --disable-pip-version-check --no-deps --only-binary :all: "${package[$version]}"
-  touch "$cache/clickhouse-$version/complete"
+# chDB supports only the Python versions that existed when it was built.
+case $version in
+  24.8 | 25.5) python_version=3.13 ;;
+  *) python_version=$(< ../../../.python-version) ;;
+esac
+environment=$cache/clickhouse-$version-python$python_version
+python=$environment/bin/python
+if [ ! -e "$environment/complete" ]; then
+  rm -rf "$environment"
+  ../../../test/scripts/deps.sh need micromamba
+  micromamba create --yes --quiet --prefix "$environment" --override-channels --channel conda-forge "python=$python_version" pip
+  "$python" -m pip install --quiet --disable-pip-version-check --root-user-action ignore --no-deps --only-binary :all: "${package[$version]}"
+  touch "$environment/complete"
 fi
 coproc server { exec "$python" server.py "$data/$version"; }
 if ! read -r address <&"${server[0]}"; then
