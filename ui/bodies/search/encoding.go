@@ -87,8 +87,8 @@ func (h encodingHint) mayBeWestern(body []byte) bool {
 	return h.western != "" && charset.MayBeWestern(body) && !bytes.ContainsAny(body, h.western)
 }
 
-// mayFindInWestern reports whether to search a body's conversion from Windows-1252. An accented letter on its own would match half of a
-// GBK character, or almost any binary body. A whole word hardly does so by chance.
+// mayFindInWestern reports whether to search a body's conversion from Windows-1252. An accented letter on its own would match almost any
+// GBK or binary body, so it is not searched for in one that is recognized as such. A whole word hardly matches by chance.
 func (h encodingHint) mayFindInWestern(body []byte, isGBK bool) bool {
 	if len(h.westernWords) > 0 {
 		return !utf8.Valid(body)
@@ -107,7 +107,7 @@ func (h encodingHint) text(b *bodies.Body) []byte {
 	switch {
 	case b.Type != "":
 		return b.Text
-	case h.hasWesternWord(b.Plain):
+	case h.hasWesternWord(b.Plain) && h.evidence(b.Plain) < strongEvidence:
 		return charset.FromWestern(b.Plain)
 	case h.isGBK(b.Plain):
 		return charset.FromGBK(b.Plain)

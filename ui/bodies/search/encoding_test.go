@@ -95,6 +95,7 @@ func TestMatchWestern(t *testing.T) {
 		{Query{Text: "Conceição"}, "CONCEI\xc7\xc3O", "CONCEIÇÃO"}, // C7 C3 is a common character in GBK
 		{Query{Condition: `body.name == "CONCEIÇÃO"`}, "{\"name\":\"CONCEI\xc7\xc3O\"}", `{"name":"CONCEIÇÃO"}`},
 		{Query{Condition: `text.contains("Lü")`}, zhangSan + " L\xa8\xb9", "张三 Lü"}, // GBK has ü too
+		{Query{Condition: `text.contains("张三") || text.contains("José")`}, zhangSan + " Jos\xe9\xaa", "张三 Jos楠"},
 	} {
 		for _, v := range []message.View{plain(c.body), compressed(c.body)} {
 			got := matcher(t, c.q).match(t.Context(), v, nil)
