@@ -12,7 +12,7 @@ FROM    ?= 1
 FUZZ    ?= 60s
 BATCH   ?= batch1
 OF      ?= 24.8
-# WITHIN=./broker/ limits the unit tests to the packages in that directory.
+# WITHIN=./broker/ limits the main module's unit tests to the packages in that directory.
 WITHIN  :=
 UI      := ui/web
 NPM     := $(UI)/node_modules/.package-lock.json
@@ -98,7 +98,7 @@ test-integration: tools ## the race detector, official clients, failover, incide
 	@test/scripts/stages.sh $(INTEGRATION)
 
 # The slow tests come first, because CI does not run them and so they are the most likely to fail.
-# race-all includes race, and exhaustive runs the tests of unit-go and no-race at full size, except for those in test/.
+# race-all includes race. Outside test/, exhaustive runs the main module's tests of unit-go and no-race, at full size.
 test-all: tools-all ## every slow test, then all other tiers; resumes unless FRESH=1; STAGES=a,b selects; needs root
 	@SAMPLE=all test/scripts/stages.sh --keep-going --resume $(ALL) lint demo 'unit-go no-race WITHIN=./test/' \
 		$(filter-out unit-go race no-race,$(TEST) $(INTEGRATION))
