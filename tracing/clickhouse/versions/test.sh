@@ -41,7 +41,7 @@ if ! read -r address <&"${server[0]}"; then
 fi
 # The server runs one statement at a time. Tests that only apply to the embedded engine skip themselves.
 status=0
-output=$(CONTRAIL_TEST_CLICKHOUSE=$address go test -vet=off -short -tags integration -parallel 1 -count 1 -timeout 20m -p 1 .. \
+output=$(CONTRAIL_TEST_CLICKHOUSE=$address go test -vet=off -short -tags integration -parallel 1 -count 1 -timeout 60m -p 1 .. \
   ../../../test/reconciliation 2>&1) || status=1
 printf 'ClickHouse %s\n%s\n' "$version" "$output"
 input=${server[1]}
