@@ -54,7 +54,7 @@ func (p *peer) serve(ctx context.Context, conn, socket net.Conn) error {
 	silent := make(chan struct{})
 	go func() {
 		readErr = p.readPongs(conn)
-		close(silent)  // first, so that a write that fails on the closed socket is not taken for the cause
+		close(silent)  // before Close, so that serve returns readErr and not the write error that Close causes
 		socket.Close() // unblocks a pending write
 	}()
 	w.share()

@@ -101,7 +101,7 @@ func isWellFormed(b []byte) bool {
 	return !hasControls(b) && !bytes.ContainsRune(FromGBK(TrimPartialGBK(b)), utf8.RuneError)
 }
 
-// hasControls reports whether b has ASCII control characters other than tabs and line breaks. In GBK, no longer character has such a byte.
+// hasControls reports whether b has ASCII control characters other than tabs and line breaks. Multibyte GBK characters never contain one.
 func hasControls(b []byte) bool {
 	for _, c := range b {
 		if c == 0x7F || c < ' ' && c != '\t' && c != '\n' && c != '\r' {

@@ -33,7 +33,7 @@ func MayBeWestern(b []byte) bool {
 
 // FromWestern converts b from Windows-1252 to UTF-8.
 func FromWestern(b []byte) []byte {
-	text, _ := charmap.Windows1252.NewDecoder().Bytes(b) // it replaces what it cannot convert
+	text, _ := charmap.Windows1252.NewDecoder().Bytes(b) // the decoder replaces unassigned bytes instead of failing
 	return text
 }
 

@@ -17,7 +17,7 @@ var (
 	accentedWord = regexp.MustCompile(`\p{Latin}*([A-Za-z][À-ÿ]|[À-ÿ][A-Za-z])\p{Latin}*`)
 )
 
-// An encodingHint holds what a text or a condition suggests about the encoding of the bodies that it is meant to match.
+// An encodingHint holds the non-ASCII parts of a search text or condition, which help to guess a body's encoding.
 type encodingHint struct {
 	isASCII bool // whether the whole text or condition is ASCII
 	// words holds its Chinese words, in GBK. A body that contains one is probably in GBK, even if its characters alone do not show that.
@@ -56,7 +56,7 @@ func (h encodingHint) mayFindInGBK(body []byte) bool {
 	return !h.isASCII && !utf8.Valid(body)
 }
 
-// strongEvidence is the length of two Chinese characters. The bytes of a single one occur in many bodies by chance.
+// strongEvidence is the shortest match, in bytes, that rarely occurs by chance: two Chinese characters or four Western letters.
 const strongEvidence = 4
 
 // evidence returns the total length of the words whose bytes are in body.
@@ -82,7 +82,7 @@ func (h encodingHint) isGBK(body []byte) bool {
 }
 
 // mayBeWestern reports whether it is worth reading a body as Windows-1252. Many encodings of one byte per character look alike,
-// so the query must have Western characters. A body that has one of them in UTF-8 is only damaged.
+// so the query must have Western characters. A body that contains one of them in UTF-8 counts as damaged UTF-8.
 func (h encodingHint) mayBeWestern(body []byte) bool {
 	return h.western != "" && charset.MayBeWestern(body) && !bytes.ContainsAny(body, h.western)
 }
