@@ -85,7 +85,8 @@ clean: ## remove build output; data in run/ stays
 
 TEST        := unit-go 'smoke unit-web -j2'
 # secured runs alone, because it waits for a trail rule, which pauses for five minutes if its queries lack CPU time.
-INTEGRATION := race no-race integration 'e2e incidents migrate-short -j3' secured
+LIVE        := integration 'e2e incidents migrate-short -j3' secured
+INTEGRATION := 'race no-race -j2' $(LIVE)
 # A stage with + runs in the background, at the lowest priority.
 ALL         := chaos-quick race-all exhaustive states '+simulation -j2' '+platforms lint-darwin' live-incidents finding-codes more-clients standby backup upgrade \
                features networks restarts handlers flows migrate import-acl 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm wine
@@ -101,7 +102,7 @@ test-integration: tools ## the race detector, official clients, failover, incide
 # race-all includes race. Outside test/, exhaustive runs the main module's tests of unit-go and no-race, at full size.
 test-all: tools-all ## every slow test, then all other tiers; resumes unless FRESH=1; STAGES=a,b selects; needs root
 	@SAMPLE=all test/scripts/stages.sh --keep-going --resume $(ALL) lint demo 'unit-go no-race WITHIN=./test/' \
-		$(filter-out unit-go race no-race,$(TEST) $(INTEGRATION))
+		$(filter-out unit-go,$(TEST)) $(LIVE)
 
 test-deps: ## install the Debian packages for test-integration, or with TIER=all for test-all; needs root
 	@test/scripts/deps.sh install $(or $(TIER),integration)
@@ -174,8 +175,9 @@ no-race: library ## the tests beside the code that have the integration tag, inc
 last-release: ## build the program of the last release from the git history, for the upgrade in the next stage
 	@$(TOOLENV) GO=$(GO) test/scripts/released.sh last
 
+# These tests spend much of their time waiting for clients and elections, so two packages run at once.
 integration: library last-release ## official clients, failover, crashes, race-built nodes, an upgrade, data of the releases
-	$(GOTEST) -timeout 90m -count=1 -tags integration -p 1 ./test/integration ./test/standby ./test/upgrade ./test/handlers ./test/dev
+	$(GOTEST) -timeout 90m -count=1 -tags integration -p 2 ./test/integration ./test/standby ./test/upgrade ./test/handlers ./test/dev
 
 incidents: library ## incidents staged with official clients, and their diagnosis
 	$(GOTEST) -count=1 -tags integration ./test/incidents
