@@ -24,9 +24,11 @@ type encodingHint struct {
 	words [][]byte
 	// western holds its characters such as ü and €, whose bytes differ between UTF-8 and Windows-1252.
 	western string
-	// westernWords holds its longer accented words, in Windows-1252. They are found even in a binary body, and in one that reads as
+	// westernWords holds its longer accented words, in Windows-1252. They can be found even in a binary body, and in one that reads as
 	// GBK: the ÇÃ in CONCEIÇÃO is a common character there.
 	westernWords [][]byte
+	// utf8Words holds the same words in UTF-8. Damaged UTF-8 can read as GBK too, because ü is a common character there.
+	utf8Words [][]byte
 }
 
 func newEncodingHint(text string) encodingHint {
@@ -36,12 +38,15 @@ func newEncodingHint(text string) encodingHint {
 			h.western += string(r)
 		}
 	}
-	for _, word := range chineseRun.FindAllString(text, -1) {
+	chinese := chineseRun.FindAllString(text, -1)
+	slices.Sort(chinese)
+	for _, word := range slices.Compact(chinese) { // a word that a condition repeats is no more evidence
 		h.words = append(h.words, charset.ToGBK(word))
 	}
 	for _, word := range accentedWord.FindAllString(text, -1) {
 		if encoded, ok := charset.ToWestern(word); ok && len(encoded) >= strongEvidence {
 			h.westernWords = append(h.westernWords, encoded)
+			h.utf8Words = append(h.utf8Words, []byte(word))
 		}
 	}
 	return h
@@ -56,7 +61,7 @@ func (h encodingHint) mayFindInGBK(body []byte) bool {
 	return !h.isASCII && !utf8.Valid(body)
 }
 
-// strongEvidence is the shortest match, in bytes, that rarely occurs by chance: two Chinese characters or four Western letters.
+// strongEvidence is the number of bytes that rarely match by chance: two Chinese characters or four Western letters.
 const strongEvidence = 4
 
 // evidence returns the total length of the words whose bytes are in body.
@@ -88,7 +93,7 @@ func (h encodingHint) mayBeWestern(body []byte) bool {
 }
 
 // mayFindInWestern reports whether to search a body's conversion from Windows-1252. An accented letter on its own would match almost any
-// GBK or binary body, so it is not searched for in one that is recognized as such. A whole word hardly matches by chance.
+// GBK or binary body, so bodies that look like either are left out. A whole word hardly matches by chance.
 func (h encodingHint) mayFindInWestern(body []byte, isGBK bool) bool {
 	if len(h.westernWords) > 0 {
 		return !utf8.Valid(body)
@@ -96,10 +101,16 @@ func (h encodingHint) mayFindInWestern(body []byte, isGBK bool) bool {
 	return !isGBK && h.mayBeWestern(body)
 }
 
-// hasWesternWord reports whether a body that is not UTF-8 has the exact bytes of one of westernWords.
-func (h encodingHint) hasWesternWord(body []byte) bool {
-	return len(h.westernWords) > 0 && !utf8.Valid(body) &&
-		slices.ContainsFunc(h.westernWords, func(word []byte) bool { return bytes.Contains(body, word) })
+// showsEncoding reports whether a body that is not valid UTF-8 has the exact bytes of one of some accented words, and so is in their
+// encoding. Chinese words take precedence, because the last letter of José can be the first byte of a GBK character.
+func (h encodingHint) showsEncoding(body []byte, accented [][]byte) bool {
+	hasWord := slices.ContainsFunc(accented, func(word []byte) bool { return bytes.Contains(body, word) })
+	if !hasWord || utf8.Valid(body) {
+		return false
+	}
+	evidence := h.evidence(body)
+	isChinese := evidence >= strongEvidence || evidence > 0 && charset.IsGBK(body)
+	return !isChinese
 }
 
 // text returns the JSON form of a Protobuf body, a GBK or Windows-1252 body in UTF-8, and any other body as it is.
@@ -107,7 +118,9 @@ func (h encodingHint) text(b *bodies.Body) []byte {
 	switch {
 	case b.Type != "":
 		return b.Text
-	case h.hasWesternWord(b.Plain) && h.evidence(b.Plain) < strongEvidence:
+	case h.showsEncoding(b.Plain, h.utf8Words):
+		return b.Plain
+	case h.showsEncoding(b.Plain, h.westernWords):
 		return charset.FromWestern(b.Plain)
 	case h.isGBK(b.Plain):
 		return charset.FromGBK(b.Plain)

@@ -45,6 +45,7 @@ func TestMatchGBK(t *testing.T) {
 		{Query{Text: "ƽ"}, "\xc6\xbd\xcc\xa8", "\xc6\xbd\xcc\xa8"},
 		{Query{Text: "张三"}, "1\x01" + zhangSan + "\x01", "1·张三·"},
 		{Query{Text: "张"}, "1\x01" + zhangSan + "\x01", ""},
+		{Query{Condition: `text.contains("张") || tag == "张"`}, "1\x01" + zhangSan + "\x01", ""}, // a repeated word counts once
 		{Query{Text: "张三"}, "张三丰\xb0", "张三丰·"},
 		{Query{Text: "Zü"}, "Zü 订\xe5\x8dd", "Zü 订··d"}, // damaged UTF-8 that is valid GBK
 		{Query{Condition: `body.buyer == "张三昞"`}, order, decodedOrder},
@@ -96,6 +97,10 @@ func TestMatchWestern(t *testing.T) {
 		{Query{Condition: `body.name == "CONCEIÇÃO"`}, "{\"name\":\"CONCEI\xc7\xc3O\"}", `{"name":"CONCEIÇÃO"}`},
 		{Query{Condition: `text.contains("Lü")`}, zhangSan + " L\xa8\xb9", "张三 Lü"}, // GBK has ü too
 		{Query{Condition: `text.contains("张三") || text.contains("José")`}, zhangSan + " Jos\xe9\xaa", "张三 Jos楠"},
+		{Query{Condition: `text.contains("张") && !text.contains("José")`}, zhangSan + " Jos\xe9\xaa", "张三 Jos楠"},
+		{Query{Condition: `text.contains("Zürich")`}, "Zürich, Gen\xc3ve", "Zürich, Gen·ve"}, // damaged UTF-8 that is valid GBK
+		{Query{Condition: `!text.contains("Zürich")`}, "Zürich, Gen\xc3ve", ""},
+		{Query{Condition: `text.contains("Zürich")`}, "Zürich M\xfcller", "Zürich M·ller"},
 	} {
 		for _, v := range []message.View{plain(c.body), compressed(c.body)} {
 			got := matcher(t, c.q).match(t.Context(), v, nil)
