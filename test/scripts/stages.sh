@@ -22,14 +22,18 @@ while true; do
 done
 wanted=()
 if $resume; then IFS=', ' read -ra wanted <<< "${STAGES:-}"; fi
-targets=$(tr ' ' '\n' <<< "${*#+}" | grep -vE '^-|=' | xargs)
+
+# targets STAGE... prints the targets of the stages, without their flags and variables.
+targets() { tr ' ' '\n' <<< "${*#+}" | grep -vE '^-|=' | xargs; }
+
+known=$(targets "$@")
 for target in "${wanted[@]}"; do
-  [[ " $targets " == *" $target "* ]] || { echo "unknown stage $target in STAGES: must be one of $targets" >&2; exit 2; }
+  [[ " $known " == *" $target "* ]] || { echo "unknown stage $target in STAGES: must be one of $known" >&2; exit 2; }
 done
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-line() { printf '%-16s %-6s %3d min %02d s\n' "$1" "$2" $(($3 / 60)) $(($3 % 60)); }
+line() { printf '%-28s %-6s %3d min %02d s\n' "$1" "$2" $(($3 / 60)) $(($3 % 60)); }
 
 # tree prints a hash of the files that git does not ignore, whether or not they are committed.
 tree() {
@@ -92,17 +96,17 @@ run() {
   read -ra arguments <<< "$2"
   seconds=$(earlier "$2")
   if [ -n "$seconds" ]; then
-    echo "$(line "${arguments[0]}" ok "$seconds"), in an earlier run" >> "$work/summary"
+    echo "$(line "$(targets "$2")" ok "$seconds"), in an earlier run" >> "$work/summary"
     return 0
   fi
   if ! selected "$2"; then
-    printf '%-16s not run\n' "${arguments[0]}" >> "$work/summary"
+    printf '%-28s not run\n' "$(targets "$2")" >> "$work/summary"
     return 0
   fi
   echo "=== make $2"
   nice -n "$1" make "${arguments[@]}" || result=FAILED
   seconds=$((SECONDS - started))
-  line "${arguments[0]}" $result $seconds >> "$work/summary"
+  line "$(targets "$2")" $result $seconds >> "$work/summary"
   [ $result = ok ] && remember "$2" $seconds
 }
 
@@ -115,7 +119,7 @@ fi
 status=0 background=()
 for stage in "$@"; do
   if [ $status != 0 ] && ! $keep_going; then
-    printf '%-16s not run\n' "${stage%% *}" >> "$work/summary"
+    printf '%-28s not run\n' "$(targets "$stage")" >> "$work/summary"
   elif [[ $stage == +* ]]; then
     # Bash makes a background job ignore Ctrl-C unless the job resets the signal.
     (trap - INT; run 19 "${stage:1}" > "$work/${#background[@]}" 2>&1) &
