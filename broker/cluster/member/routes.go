@@ -1,6 +1,7 @@
 package member
 
 import (
+	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/cluster/groups"
@@ -15,8 +16,11 @@ const routesWait = 15 * time.Second
 // MissingRoutes returns why the routes of a node that has just started are incomplete, or "". A client keeps an
 // incomplete route for 30 s. Call it only on a node with the broker role.
 func (m *Member) MissingRoutes() string {
-	if !m.Groups.Replicated() || m.complete.Load() || m.Groups.Site.Standby() {
+	if m.complete.Load() || m.Groups.Site.Standby() {
 		return ""
+	}
+	if !m.Groups.Replicated() {
+		return m.missingOwnRoute()
 	}
 	opened := m.opened.Load()
 	if opened == nil {
@@ -27,6 +31,15 @@ func (m *Member) MissingRoutes() string {
 	}
 	m.complete.Store(true)
 	return ""
+}
+
+// missingOwnRoute is MissingRoutes for a single node, whose name server listens while the broker still recovers its log.
+func (m *Member) missingOwnRoute() string {
+	isRouted := func(b *groups.Replica) bool { return m.Routes(m.Cluster, b.Name) }
+	if m.Groups.Started.Load() || slices.ContainsFunc(m.Groups.All(), isRouted) {
+		return ""
+	}
+	return "this node is still opening its log"
 }
 
 func (m *Member) findMissingRoute() string {

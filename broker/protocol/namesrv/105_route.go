@@ -14,8 +14,7 @@ import (
 // client accepts that. The request fails with TOPIC_NOT_EXIST if no broker serves the topic.
 func (s *Server) route(c *rpc.Call, f *wire.Frame) {
 	topic, k := f.String("topic"), sessionOf(c.Conn)
-	willUse := !f.FromContrail() || f.Get(wire.FieldToUse) != nil // a command that only shows a topic must not create it
-	if s.opts.BeforeRoute != nil && willUse {
+	if s.opts.BeforeRoute != nil && willUseRoute(f) { // a command that only shows a topic must not create it
 		s.opts.BeforeRoute(topic)
 	}
 	b, err := s.routeBody(k, f, topic)
@@ -42,6 +41,9 @@ func (s *Server) route(c *rpc.Call, f *wire.Frame) {
 	}
 	c.OK(b)
 }
+
+// willUseRoute reports whether the sender of a route query is about to produce or consume. Other nodes and most commands only look.
+func willUseRoute(f *wire.Frame) bool { return !f.FromContrail() || f.Get(wire.FieldToUse) != nil }
 
 // recordMissing reports a failed lookup to Options.TopicMissing, and returns its hint.
 func (s *Server) recordMissing(c *rpc.Call, f *wire.Frame, topic string) string {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
@@ -36,6 +37,12 @@ func checkTurnedAway(t *testing.T, s *Server, reason string) {
 	t.Helper()
 	if f, err := askRoute(dialServer(t, s), wire.LanguageGo); err == nil {
 		t.Errorf("a Go client got %+v", f)
+	}
+	command := rpc.Client{Addr: s.Addr().String(), Timeout: time.Minute}
+	defer command.Close()
+	f, err := command.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: "orders"}, {Name: wire.FieldToUse, Value: "true"}}, nil)
+	if err != nil || f.Code != codeError || !strings.Contains(string(f.Remark), reason) {
+		t.Errorf("contrail produce got %+v, %v", f, err)
 	}
 	// A client that keeps asking must lose its connection too, or it would never try another name server.
 	java, errors := dialServer(t, s), 0
