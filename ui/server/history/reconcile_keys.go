@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"context"
 	"encoding/base64"
 	"fmt"
 	"strings"
@@ -56,7 +57,8 @@ func keyFates(c *call.Call, in *pairRange, b *api.KeyList, timeout time.Duration
 		Duplicates: list.Duplicates, IgnoredRows: list.Ignored, Totals: reconcile.Totals(fates),
 		Fates: make([]api.KeyFate, len(fates)), Field: matched, OtherFields: match.OtherFields}
 	if match.Lacking != "" {
-		out.Unindexed = []trail.UnindexedRange{{Topic: h.Topic, Reason: match.Lacking, FromMicros: h.FromMicros, ToMicros: h.ToMicros}}
+		period := trail.UnindexedRange{Topic: h.Topic, Reason: match.Lacking, FromMicros: h.FromMicros, ToMicros: h.ToMicros}
+		out.Unindexed = []trail.UnindexedRange{narrowUnindexed(ctx, c, period)}
 	}
 	for i := range fates {
 		f := &fates[i]
@@ -65,6 +67,17 @@ func keyFates(c *call.Call, in *pairRange, b *api.KeyList, timeout time.Duration
 			StoredMicros: f.StoredMicros}
 	}
 	return out, nil
+}
+
+// narrowUnindexed returns the part of a period in which its topic has messages that are unindexed for its reason, or all of it
+// if the trail cannot tell.
+func narrowUnindexed(ctx context.Context, c *call.Call, period trail.UnindexedRange) trail.UnindexedRange {
+	for _, r := range c.Unindexed(ctx, period.FromMicros, period.ToMicros, period.Topic) {
+		if r.Topic == period.Topic && r.Reason == period.Reason {
+			return r
+		}
+	}
+	return period
 }
 
 func keysOf(request *api.KeyList) (list definition.Keys, err error) {

@@ -27,11 +27,11 @@ func (f *idFixture) addTopic(topic, settings string, messages ...[2]string) {
 	}
 }
 
-// wantFound checks the fields of a list, and for each value "found" or the reason why it was not.
-func (f *idFixture) wantFound(topic, list, fields string, want ...string) {
+// wantFound checks the fields of a list, and for each value "found" or the reason why it was not. It returns the response.
+func (f *idFixture) wantFound(topic, list, fields string, want ...string) (out api.KeyFates) {
 	f.t.Helper()
 	testenv.Await(f.t, topic+" "+list, func() error { // the period may end just before the newest message
-		out := call[api.KeyFates](f.teamFixture, "admin", "/reconciliation/keys?group=billing&topic="+topic+"&from="+f.from+" "+list)
+		out = call[api.KeyFates](f.teamFixture, "admin", "/reconciliation/keys?group=billing&topic="+topic+"&from="+f.from+" "+list)
 		var got []string
 		for _, fate := range out.Fates {
 			if fate.Messages > 0 {
@@ -44,6 +44,7 @@ func (f *idFixture) wantFound(topic, list, fields string, want ...string) {
 		}
 		return nil
 	})
+	return out
 }
 
 // checkMixedTopics reconciles topics whose messages do not all have the order number in the same place.
@@ -58,7 +59,10 @@ func (f *idFixture) checkMixedTopics() {
 	f.addTopic("some-keys", "", [][2]string{{`{}`, "701"}, {`{"orderSn":702}`}}...)
 	f.wantFound("some-keys", `{"keys":["701","702","703"]}`, "orderSn", "found", "found", "never")
 	f.send("some-keys", "text", "free text about 703")
-	f.wantFound("some-keys", `{"keys":["701","703"]}`, "", "found", "not-indexed")
+	out := f.wantFound("some-keys", `{"keys":["701","703"]}`, "", "found", "not-indexed")
+	if u := out.Unindexed; len(u) != 1 || u[0].ToMicros != u[0].FromMicros+1 {
+		f.t.Errorf("the unindexed ranges are %+v, want the time of the one message that is not indexed", u)
+	}
 
 	f.addTopic("all-keys", "", [][2]string{{`{"parentOrderId":"SO-800002"}`, "SO-800001"}, {"free text", "SO-800003"}}...)
 	f.wantFound("all-keys", `{"keys":["SO-800001","SO-800002","SO-800004"]}`, "", "found", "never", "never")
