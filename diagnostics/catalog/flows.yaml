@@ -34,6 +34,9 @@ twice:
   zh: "来自 {from} 的 Key 多次到达 {step}，而此前的 Key 只到达一次。"
 
 # The notes beside a step.
+unindexed-note:
+  en: "{keys:number} unknown, because the trail lacks business IDs of {topic}"
+  zh: "{keys:number} 个因消息轨迹缺少 {topic} 的业务 ID 而无法判断"
 usual-note:
   en: "this share is usual"
   zh: "该比例属于常态"

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -297,6 +298,10 @@ func TestUnindexedMessagesMakeKeysUnknown(t *testing.T) {
 	r := s.RowOf(s.Links[0])
 	if r.Reached != 399 || r.Unknown != 100 || r.Missing != 1 || r.Unindexed.Later != 100 || r.Worsened {
 		t.Errorf("got %+v", r)
+	}
+	r.Localize(catalog.Locale{})
+	if want := Section.Text(catalog.Locale{}, "unindexed-note", catalog.Values("keys", 100, "topic", "b")); !strings.Contains(r.Text, want) {
+		t.Errorf("the notes are %q, want %q", r.Text, want)
 	}
 	stops, _, err := s.Stopped(t.Context(), w.judge, &r, func(int64, int64) {})
 	if got := Count(stops); err != nil || !slices.Equal(got, []Reason{{Reason: Unknown, Keys: 100}, {Reason: Consumed, Keys: 1}}) {

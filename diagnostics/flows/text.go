@@ -57,7 +57,9 @@ func (r *Row) Localize(l catalog.Locale) {
 	if r.Scheduled > 0 && r.Exact {
 		add("scheduled", "keys", r.Scheduled)
 	}
-	if r.Unknown > 0 && r.Exact {
+	if r.Unknown > 0 && r.Exact && r.Unindexed.Later > 0 {
+		add("unindexed-note", "keys", r.Unknown, "topic", r.Step.Topic)
+	} else if r.Unknown > 0 && r.Exact {
 		add("reason.unknown", "keys", r.Unknown)
 	}
 	if r.Reused {
