@@ -5,14 +5,14 @@ verdict.consumed:
   en: "consumed by {actor:phrase}: {again:nonzero|phrase.delivered-again|phrase.delivered-once}, acknowledged at {since:time}"
   zh: "已被 {actor:phrase} 消费：{again:nonzero|phrase.delivered-again|phrase.delivered-once}，{since:time} 确认"
 verdict.delivered:
-  en: "delivered to {client} at {since:time}, not acknowledged yet"
-  zh: "已于 {since:time} 投递给 {client}，尚未确认"
+  en: "delivered to {client:if|phrase.client|phrase.some-client} at {since:time}, not acknowledged yet"
+  zh: "已于 {since:time} 投递给 {client:if|phrase.client|phrase.some-client}，尚未确认"
 verdict.client-gone:
-  en: "delivered to {client} at {since:time}, but the client disconnected without acknowledging it{outlook:phrase}"
-  zh: "已于 {since:time} 投递给 {client}，该消费者未确认即断开连接{outlook:phrase}"
+  en: "delivered to {client:if|phrase.client|phrase.some-client} at {since:time}, but the client disconnected without acknowledging it{outlook:phrase}"
+  zh: "已于 {since:time} 投递给 {client:if|phrase.client|phrase.some-client}，该消费者未确认即断开连接{outlook:phrase}"
 verdict.delivered-blocked:
-  en: "delivered to {client} at {since:time}, not acknowledged yet: {reason:phrase}"
-  zh: "已于 {since:time} 投递给 {client}，尚未确认：{reason:phrase}"
+  en: "delivered to {client:if|phrase.client|phrase.some-client} at {since:time}, not acknowledged yet: {reason:phrase}"
+  zh: "已于 {since:time} 投递给 {client:if|phrase.client|phrase.some-client}，尚未确认：{reason:phrase}"
 verdict.waiting:
   en: "waiting for {waited:duration}, {ahead:count|message|messages} ahead"
   zh: "已等待 {waited:duration}，前面还有 {ahead:number} 条消息"
@@ -323,8 +323,8 @@ step.no-leader:
 
 # Evidence, by Evidence.Code.
 fact.delivered:
-  en: "delivered to {client} (topic {topic}, queue {queue}, {range:phrase})"
-  zh: "投递给 {client}（主题 {topic}，队列 {queue}，{range:phrase}）"
+  en: "delivered to {client:if|phrase.client|phrase.some-client} (topic {topic}, queue {queue}, {range:phrase})"
+  zh: "投递给 {client:if|phrase.client|phrase.some-client}（主题 {topic}，队列 {queue}，{range:phrase}）"
 fact.more-deliveries:
   en: "and {count:count|more delivery|more deliveries}"
   zh: "另有 {count} 次投递"
@@ -431,8 +431,8 @@ fact.broadcast:
   en: "it was delivered, but broadcast consumers do not acknowledge messages to the broker"
   zh: "消息已投递，但广播模式的消费者不会向 Broker 确认"
 fact.client-gone:
-  en: "{client}, which received it from queue {queue}, is disconnected"
-  zh: "从队列 {queue} 收到该消息的 {client} 已断开连接"
+  en: "{client:if|phrase.client|phrase.some-client}, which received it from queue {queue}, is disconnected"
+  zh: "从队列 {queue} 收到该消息的 {client:if|phrase.client|phrase.some-client} 已断开连接"
 fact.no-subscription:
   en: "no consumer of {group} subscribes to {topic}, and the group has no offset there"
   zh: "{group} 没有消费者订阅 {topic}，也没有该主题的消费位点"
@@ -446,8 +446,8 @@ fact.never-seen:
   en: "no consumer of {group} has sent a heartbeat since the broker started"
   zh: "Broker 启动以来，{group} 没有消费者发送过心跳"
 fact.last-pull:
-  en: "{client} last pulled from offset {offset}"
-  zh: "{client} 最近一次从位点 {offset} 拉取"
+  en: "{client:if|phrase.client|phrase.some-client} last pulled from offset {offset}"
+  zh: "{client:if|phrase.client|phrase.some-client} 最近一次从位点 {offset} 拉取"
 fact.overtaken:
   en: "waited {timeMicros:duration}: messages of priority {priorities} were delivered first"
   zh: "等待了 {timeMicros:duration}：优先级为 {priorities} 的消息先被投递"
@@ -713,32 +713,32 @@ repeat.producer-retry:
   en: "received again because the producer sent it again (first as {original})"
   zh: "生产者重复发送导致重复消费（首次发送为 {original}）"
 repeat.consumer-failure:
-  en: "delivered again to {client} after a failed attempt{elsewhere:if|phrase.by-previous}{acknowledged:if|phrase.then-acknowledged}"
-  zh: "此前{elsewhere:if|phrase.by-previous}的一次尝试失败，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client} after a failed attempt{elsewhere:if|phrase.by-previous}{acknowledged:if|phrase.then-acknowledged}"
+  zh: "此前{elsewhere:if|phrase.by-previous}的一次尝试失败，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.invisible-expired:
-  en: "delivered again to {client}: an earlier attempt{elsewhere:if|phrase.by-previous} {how:phrase}{acknowledged:if|phrase.then-acknowledged}"
-  zh: "此前{elsewhere:if|phrase.by-previous}的一次尝试{how:phrase}，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client}: an earlier attempt{elsewhere:if|phrase.by-previous} {how:phrase}{acknowledged:if|phrase.then-acknowledged}"
+  zh: "此前{elsewhere:if|phrase.by-previous}的一次尝试{how:phrase}，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.resend:
-  en: "delivered again to {client}: {user:phrase} resent the dead letter{acknowledged:if|phrase.then-acknowledged}"
-  zh: "{user:phrase} 重新发送了死信消息，再次投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client}: {user:phrase} resent the dead letter{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{user:phrase} 重新发送了死信消息，再次投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.replay:
-  en: "delivered again to {client}: {user:phrase} replayed it (replay {replay}){acknowledged:if|phrase.then-acknowledged}"
-  zh: "{user:phrase} 重放了该消息（重放任务 {replay}），再次投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client}: {user:phrase} replayed it (replay {replay}){acknowledged:if|phrase.then-acknowledged}"
+  zh: "{user:phrase} 重放了该消息（重放任务 {replay}），再次投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.reset:
-  en: "delivered again to {client}: {user:phrase} reset the offsets at {at:time}{acknowledged:if|phrase.then-acknowledged}"
-  zh: "{user:phrase} 于 {at:time} 重置了消费位点，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client}: {user:phrase} reset the offsets at {at:time}{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{user:phrase} 于 {at:time} 重置了消费位点，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.rewind:
-  en: "delivered again to {client}: {user:phrase} committed an earlier offset{acknowledged:if|phrase.then-acknowledged}"
-  zh: "{user:phrase} 提交了更早的位点，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client}: {user:phrase} committed an earlier offset{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{user:phrase} 提交了更早的位点，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.failover:
-  en: "delivered again to {client}: the leader changed before the offset of {previous} was committed{acknowledged:if|phrase.then-acknowledged}"
-  zh: "{previous} 提交位点之前发生了主节点切换，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client}: the leader changed before the offset of {previous} was committed{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{previous} 提交位点之前发生了主节点切换，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.rebalance:
-  en: "delivered again to {client}: the queue was rebalanced before {previous} committed its offset{acknowledged:if|phrase.then-acknowledged}"
-  zh: "{previous} 提交位点之前发生了重平衡，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client}: the queue was rebalanced before {previous} committed its offset{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{previous} 提交位点之前发生了重平衡，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.unknown:
-  en: "delivered again to {client} for an unknown reason: {gap:phrase}{acknowledged:if|phrase.then-acknowledged}"
-  zh: "重新投递给 {client}，原因未知：{gap:phrase}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client} for an unknown reason: {gap:phrase}{acknowledged:if|phrase.then-acknowledged}"
+  zh: "重新投递给 {client:if|phrase.client|phrase.some-client}，原因未知：{gap:phrase}{acknowledged:if|phrase.then-acknowledged}"
 
 # Sends of one message ID, by Send.Relation.
 send.first:

@@ -17,6 +17,15 @@ func expectSentence(t *testing.T, v *Verdict, want string) {
 	}
 }
 
+// A client that pulls without a heartbeat has no ID.
+func TestDeliveryToAnUnnamedClient(t *testing.T) {
+	for client, want := range map[string]string{"": "delivered to a client (", "host@1": "delivered to host@1 ("} {
+		if got := fact("delivered", 0, "client", client).Text; !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestSpans(t *testing.T) {
 	for micros, want := range map[int64]string{
 		-5: "less than 1 ms", 999_000: "999 ms", 2_500_000: "2.5 s", 30_000_000: "30 s", 90_000_000: "1 min 30 s",
