@@ -17,7 +17,7 @@ func TestMissingRoutesOfASingleNode(t *testing.T) {
 		{"only the name server runs", func() {}, true},
 		{"the broker recovers its log", func() { m.Groups.Add(&groups.Replica{Name: "broker-a"}) }, true},
 		{"it has registered", func() { routed = true }, false},
-		{"it has started, and is not in the routes", func() { routed = false; m.Groups.Started.Store(true) }, false},
+		{"a started node serves queries even if it is not in the routes", func() { routed = false; m.Groups.Started.Store(true) }, false},
 	} {
 		step.do()
 		if why := m.MissingRoutes(); (why != "") != step.missing {

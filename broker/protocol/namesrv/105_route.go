@@ -42,7 +42,8 @@ func (s *Server) route(c *rpc.Call, f *wire.Frame) {
 	c.OK(b)
 }
 
-// willUseRoute reports whether the sender of a route query is about to produce or consume. Other nodes and most commands only look.
+// willUseRoute reports whether the sender of a route query is about to produce or consume.
+// Other nodes and most contrail commands only inspect the route.
 func willUseRoute(f *wire.Frame) bool { return !f.FromContrail() || f.Get(wire.FieldToUse) != nil }
 
 // recordMissing reports a failed lookup to Options.TopicMissing, and returns its hint.

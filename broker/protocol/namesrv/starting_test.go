@@ -33,6 +33,16 @@ func TestNoRouteWithoutThePrimary(t *testing.T) {
 	checkTurnedAway(t, startWith(t, Options{Primary: func() []string { return nil }}), "cannot reach the primary")
 }
 
+func TestNoRouteFromAStartingPrimary(t *testing.T) {
+	t.Parallel()
+	starting := startWith(t, Options{MissingRoutes: func() string { return "still starting" }})
+	standby := startWith(t, Options{Primary: func() []string { return []string{starting.Addr().String()} },
+		Dial: func(addr string, timeout time.Duration) rpc.Client { return rpc.Client{Addr: addr, Timeout: timeout} }})
+	if f, err := askRoute(dialServer(t, standby), wire.LanguageJava); err != nil || f.Code != codeError {
+		t.Errorf("got %+v, %v; want an error that does not call the topic missing", f, err)
+	}
+}
+
 func checkTurnedAway(t *testing.T, s *Server, reason string) {
 	t.Helper()
 	if f, err := askRoute(dialServer(t, s), wire.LanguageGo); err == nil {

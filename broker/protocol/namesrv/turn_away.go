@@ -15,7 +15,7 @@ const turnAwayGrace = 500 * time.Millisecond
 //
 // A Java consumer fails to start if a query gets no response, but starts after an error and asks again later. Java clients therefore
 // get errors for a moment first. The Go client is the opposite: it tries the next name server at once, unless it got a response.
-// A contrail command tries the next one either way, and can show the reason.
+// contrail produce and consume also get the error: they try the next name server either way, and can print the reason.
 func turnAway(c *rpc.Conn, call *rpc.Call, f *wire.Frame, reason string) {
 	isCommand := f.Get(wire.FieldToUse) != nil
 	if f.LanguageName() != "JAVA" && !isCommand {

@@ -81,6 +81,6 @@ func VersionOrdinal(name string) int32 {
 	return int32(n)
 }
 
-// FieldToUse marks a lookup of a topic to which a contrail command is about to send, or from which it will consume. A node that
-// creates topics on lookup then treats the command like any client.
+// FieldToUse marks a lookup of a topic to which a contrail command is about to send, or from which it will consume. A node then
+// treats the command like any client. A standby also sets it on the lookups that it forwards for clients.
 const FieldToUse = "_ctrlToUse"
