@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,7 +59,7 @@ func keyFates(c *call.Call, in *pairRange, b *api.KeyList, timeout time.Duration
 		Fates: make([]api.KeyFate, len(fates)), Field: matched, OtherFields: match.OtherFields}
 	if match.Lacking != "" {
 		period := trail.UnindexedRange{Topic: h.Topic, Reason: match.Lacking, FromMicros: h.FromMicros, ToMicros: h.ToMicros}
-		out.Unindexed = []trail.UnindexedRange{narrowUnindexed(ctx, c, period)}
+		out.Unindexed = unindexedIn(ctx, c, period)
 	}
 	for i := range fates {
 		f := &fates[i]
@@ -69,15 +70,15 @@ func keyFates(c *call.Call, in *pairRange, b *api.KeyList, timeout time.Duration
 	return out, nil
 }
 
-// narrowUnindexed returns the part of a period in which its topic has messages that are unindexed for its reason, or all of it
-// if the trail cannot tell.
-func narrowUnindexed(ctx context.Context, c *call.Call, period trail.UnindexedRange) trail.UnindexedRange {
-	for _, r := range c.Unindexed(ctx, period.FromMicros, period.ToMicros, period.Topic) {
-		if r.Topic == period.Topic && r.Reason == period.Reason {
-			return r
-		}
+// unindexedIn returns the times within period at which its topic has unindexed messages, one range for each reason. If the trail
+// reports none for period.Reason, the whole period is returned for that reason.
+func unindexedIn(ctx context.Context, c *call.Call, period trail.UnindexedRange) []trail.UnindexedRange {
+	ranges := c.Unindexed(ctx, period.FromMicros, period.ToMicros, period.Topic)
+	ranges = slices.DeleteFunc(ranges, func(r trail.UnindexedRange) bool { return r.Topic != period.Topic })
+	if !slices.ContainsFunc(ranges, func(r trail.UnindexedRange) bool { return r.Reason == period.Reason }) {
+		return append(ranges, period)
 	}
-	return period
+	return ranges
 }
 
 func keysOf(request *api.KeyList) (list definition.Keys, err error) {
