@@ -35,8 +35,8 @@ twice:
 
 # The notes beside a step.
 unindexed-note:
-  en: "{keys:number} unknown, because the trail lacks business IDs of {topic}"
-  zh: "{keys:number} 个因消息轨迹缺少 {topic} 的业务 ID 而无法判断"
+  en: "{keys:number} unknown; the business IDs of some later messages are not indexed"
+  zh: "{keys:number} 个无法判断；部分后续消息的业务 ID 未被索引"
 usual-note:
   en: "this share is usual"
   zh: "该比例属于常态"

@@ -731,11 +731,11 @@ repeat.rewind:
   en: "delivered again to {client:if|phrase.client|phrase.some-client}: {user:phrase} committed an earlier offset{acknowledged:if|phrase.then-acknowledged}"
   zh: "{user:phrase} 提交了更早的位点，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.failover:
-  en: "delivered again to {client:if|phrase.client|phrase.some-client}: the leader changed before the offset of {previous} was committed{acknowledged:if|phrase.then-acknowledged}"
-  zh: "{previous} 提交位点之前发生了主节点切换，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client}: the leader changed before the offset of {previous:if|phrase.previous|phrase.some-client} was committed{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{previous:if|phrase.previous|phrase.some-client} 提交位点之前发生了主节点切换，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.rebalance:
-  en: "delivered again to {client:if|phrase.client|phrase.some-client}: the queue was rebalanced before {previous} committed its offset{acknowledged:if|phrase.then-acknowledged}"
-  zh: "{previous} 提交位点之前发生了重平衡，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
+  en: "delivered again to {client:if|phrase.client|phrase.some-client}: the queue was rebalanced before {previous:if|phrase.previous|phrase.some-client} committed its offset{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{previous:if|phrase.previous|phrase.some-client} 提交位点之前发生了重平衡，重新投递给 {client:if|phrase.client|phrase.some-client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.unknown:
   en: "delivered again to {client:if|phrase.client|phrase.some-client} for an unknown reason: {gap:phrase}{acknowledged:if|phrase.then-acknowledged}"
   zh: "重新投递给 {client:if|phrase.client|phrase.some-client}，原因未知：{gap:phrase}{acknowledged:if|phrase.then-acknowledged}"
@@ -1009,6 +1009,7 @@ phrase.retry: {en: "retry {retry}", zh: "第 {retry} 次重试"}
 phrase.retry-of: {en: "retry {retry} of {max}", zh: "第 {retry} 次重试（最多 {max} 次）"}
 phrase.after-check: {en: " in response to a check", zh: "（事务回查）"}
 phrase.ahead: {en: "{ahead:count|message|messages} ahead", zh: "前面还有 {ahead:number} 条消息"}
+phrase.previous: {en: "{previous}", zh: "{previous}"}
 phrase.by-previous: {en: " by {previous}", zh: "{previous}"}
 phrase.expired:
   en: "was not acknowledged within its invisible time"

@@ -300,7 +300,7 @@ func TestUnindexedMessagesMakeKeysUnknown(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 	r.Localize(catalog.Locale{})
-	if want := Section.Text(catalog.Locale{}, "unindexed-note", catalog.Values("keys", 100, "topic", "b")); !strings.Contains(r.Text, want) {
+	if want := Section.Text(catalog.Locale{}, "unindexed-note", catalog.Values("keys", 100)); !strings.Contains(r.Text, want) {
 		t.Errorf("the notes are %q, want %q", r.Text, want)
 	}
 	stops, _, err := s.Stopped(t.Context(), w.judge, &r, func(int64, int64) {})

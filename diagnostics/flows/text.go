@@ -58,7 +58,7 @@ func (r *Row) Localize(l catalog.Locale) {
 		add("scheduled", "keys", r.Scheduled)
 	}
 	if r.Unknown > 0 && r.Exact && r.Unindexed.Later > 0 {
-		add("unindexed-note", "keys", r.Unknown, "topic", r.Step.Topic)
+		add("unindexed-note", "keys", r.Unknown)
 	} else if r.Unknown > 0 && r.Exact {
 		add("reason.unknown", "keys", r.Unknown)
 	}

@@ -101,8 +101,8 @@ func (h encodingHint) mayFindInWestern(body []byte, isGBK bool) bool {
 	return !isGBK && h.mayBeWestern(body)
 }
 
-// showsEncoding reports whether a body that is not valid UTF-8 has the exact bytes of one of some accented words, and so is in their
-// encoding. Chinese words take precedence, because the last letter of José can be the first byte of a GBK character.
+// showsEncoding reports whether body is invalid UTF-8 and contains one of the encoded words in accented, which suggests that it uses
+// their encoding. Chinese words take precedence, because the last letter of José can be the first byte of a GBK character.
 func (h encodingHint) showsEncoding(body []byte, accented [][]byte) bool {
 	hasWord := slices.ContainsFunc(accented, func(word []byte) bool { return bytes.Contains(body, word) })
 	if !hasWord || utf8.Valid(body) {
