@@ -33,7 +33,7 @@ func (m *Member) MissingRoutes() string {
 	return ""
 }
 
-// missingOwnRoute is MissingRoutes for a single node, whose name server listens while the broker still recovers its log.
+// missingOwnRoute implements MissingRoutes for a single node, whose name server listens while the broker is still recovering its log.
 func (m *Member) missingOwnRoute() string {
 	isRouted := func(b *groups.Replica) bool { return m.Routes(m.Cluster, b.Name) }
 	if m.Groups.Started.Load() || slices.ContainsFunc(m.Groups.All(), isRouted) {

@@ -35,7 +35,7 @@ func (s *Server) forward(c *rpc.Conn, call *rpc.Call, f *wire.Frame) {
 			fields = append(fields, rpc.Field{Name: name, Value: value})
 		}
 	}
-	if f.Code == wire.RouteInfo && willUseRoute(f) { // a starting name server holds such a query, so the next one is tried
+	if f.Code == wire.RouteInfo && willUseRoute(f) { // a starting name server holds this query, which times out and goes to the next
 		fields = append(fields, rpc.Field{Name: wire.FieldToUse, Value: "true"})
 	}
 	for i, addrs := 0, s.opts.Primary(); i < forwardTries && len(addrs) > 0; i++ {

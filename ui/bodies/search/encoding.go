@@ -40,7 +40,7 @@ func newEncodingHint(text string) encodingHint {
 	}
 	chinese := chineseRun.FindAllString(text, -1)
 	slices.Sort(chinese)
-	for _, word := range slices.Compact(chinese) { // a word that a condition repeats is no more evidence
+	for _, word := range slices.Compact(chinese) { // a repeated word counts only once
 		h.words = append(h.words, charset.ToGBK(word))
 	}
 	for _, word := range accentedWord.FindAllString(text, -1) {
