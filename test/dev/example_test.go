@@ -25,8 +25,8 @@ func example(t testing.TB) string {
 }
 
 // inExample runs Maven's tests with contrail dev, and with cache as Contrail's cache. Offline, it has only a loopback interface.
-func inExample(t *testing.T, dir, cache string, offline bool) (string, error) {
-	command := []string{harness.Binary(t), "dev", "--fast", "--strict", "--", "mvn", "-B", "test"}
+func inExample(t *testing.T, dir, cache string, offline bool, flags ...string) (string, error) {
+	command := slices.Concat([]string{harness.Binary(t), "dev", "--fast", "--strict"}, flags, []string{"--", "mvn", "-B", "test"})
 	if offline {
 		ownNetwork, err := filepath.Abs("../scripts/ownnet.sh")
 		if err != nil {
@@ -56,4 +56,14 @@ func TestTheSpringBootExampleNeedsNoDownload(t *testing.T) {
 	if cached, err := os.ReadDir(cache); err != nil || len(cached) > 0 {
 		t.Errorf("the cache has %v: %v", cached, err)
 	}
+}
+
+// Here the timeout of 30 minutes is due after 18 ms, before the payment can be consumed, as it would be on a very slow machine.
+func TestTheSpringBootExampleDoesNotRaceItsTimeout(t *testing.T) {
+	testenv.InTurn(t, 4)
+	output, err := inExample(t, example(t), t.TempDir(), false, "--set", "timers.speedup=100000")
+	if err != nil {
+		t.Fatalf("%v:\n%s", err, output)
+	}
+	mustMatch(t, output, `Tests run: 3, Failures: 0, Errors: 0, Skipped: 0`)
 }

@@ -14,14 +14,22 @@ import org.springframework.boot.test.context.SpringBootTest;
 /** Run with {@code contrail dev --fast --strict -- mvn test}. */
 @SpringBootTest
 class OrdersTest {
+    static final HttpClient HTTP = HttpClient.newHttpClient();
+
     @Autowired
     Orders orders;
 
     @Test
     void aPaidOrderOutlastsItsTimeout() throws Exception {
-        orders.place("order-1");
-        orders.pay("order-1", "EUR");
-        await("order-1", "billing", "consumed");
+        // With --fast, the timeout is due after 1.8 s. On a busy machine it would overtake the payment.
+        post("/groups/timeouts/pause", "{\"reason\": \"the payment comes first\"}");
+        try {
+            orders.place("order-1");
+            orders.pay("order-1", "EUR");
+            await("order-1", "billing", "consumed");
+        } finally {
+            post("/groups/timeouts/resume", "{}");
+        }
         await("order-1", "timeouts", "consumed");
         assertEquals(Orders.State.PAID, orders.stateOf("order-1"));
     }
@@ -41,10 +49,20 @@ class OrdersTest {
 
     /** Returns once a consumer group has finished the messages of a key. Any other end fails the test with its explanation. */
     static void await(String key, String group, String outcome) throws Exception {
+        send(request("/keys/" + key + "/wait?group=" + group + "&for=" + outcome));
+    }
+
+    static void post(String path, String json) throws Exception {
+        send(request(path).header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(json)));
+    }
+
+    static HttpRequest.Builder request(String path) {
         String server = Objects.requireNonNull(System.getenv("CONTRAIL_SERVER"), "run the tests with contrail dev");
-        URI url = URI.create(server + "/api/v1/keys/" + key + "/wait?group=" + group + "&for=" + outcome);
-        HttpResponse<String> response =
-                HttpClient.newHttpClient().send(HttpRequest.newBuilder(url).build(), HttpResponse.BodyHandlers.ofString());
+        return HttpRequest.newBuilder(URI.create(server + "/api/v1" + path));
+    }
+
+    static void send(HttpRequest.Builder request) throws Exception {
+        HttpResponse<String> response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
         assertEquals(200, response.statusCode(), response.body());
     }
 }
