@@ -19,6 +19,17 @@ func TestARepeatNamesEachConsumerOnce(t *testing.T) {
 	}
 }
 
+// A client that pulls without a heartbeat has no ID.
+func TestARepeatAfterAnUnnamedConsumer(t *testing.T) {
+	for _, cause := range []string{Failover, Rebalance} {
+		for previous, want := range map[string]string{"": " a client ", "c2": " c2 "} {
+			if got := repeat(cause, 1, "c1", "previous", previous).Text; !strings.Contains(got, want) {
+				t.Errorf("%s: got %q, want %q in it", cause, got, want)
+			}
+		}
+	}
+}
+
 func TestCausesOfRepeatedDeliveries(t *testing.T) {
 	first, again := deliveryAt("orders", 2, 100, 10*second), deliveryAt("orders", 2, 100, 40*second)
 	again.Client = "c2"

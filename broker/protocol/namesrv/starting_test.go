@@ -36,11 +36,30 @@ func TestNoRouteWithoutThePrimary(t *testing.T) {
 func TestNoRouteFromAStartingPrimary(t *testing.T) {
 	t.Parallel()
 	starting := startWith(t, Options{MissingRoutes: func() string { return "still starting" }})
-	standby := startWith(t, Options{Primary: func() []string { return []string{starting.Addr().String()} },
-		Dial: func(addr string, timeout time.Duration) rpc.Client { return rpc.Client{Addr: addr, Timeout: timeout} }})
-	if f, err := askRoute(dialServer(t, standby), wire.LanguageJava); err != nil || f.Code != codeError {
+	if f, err := askRoute(dialServer(t, startStandby(t, starting)), wire.LanguageJava); err != nil || f.Code != codeError {
 		t.Errorf("got %+v, %v; want an error that does not call the topic missing", f, err)
 	}
+}
+
+func TestAStandbyPassesOverAStartingPrimary(t *testing.T) {
+	t.Parallel()
+	starting := startWith(t, Options{MissingRoutes: func() string { return "still starting" }})
+	var asked atomic.Bool
+	ready := startWith(t, Options{BeforeRoute: func(string) { asked.Store(true) }})
+	f, err := askRoute(dialServer(t, startStandby(t, starting, ready)), wire.LanguageJava)
+	if err != nil || f.Code != codeTopicMissing || !asked.Load() {
+		t.Errorf("got %+v, %v; want the response of the ready name server (asked: %t)", f, err, asked.Load())
+	}
+}
+
+// startStandby starts a name server that forwards to primaries, beginning with the first.
+func startStandby(t *testing.T, primaries ...*Server) *Server {
+	var addrs []string
+	for _, s := range primaries {
+		addrs = append(addrs, s.Addr().String())
+	}
+	return startWith(t, Options{Primary: func() []string { return addrs },
+		Dial: func(addr string, timeout time.Duration) rpc.Client { return rpc.Client{Addr: addr, Timeout: timeout} }})
 }
 
 func checkTurnedAway(t *testing.T, s *Server, reason string) {

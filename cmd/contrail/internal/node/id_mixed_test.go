@@ -63,6 +63,18 @@ func (f *idFixture) checkMixedTopics() {
 	if u := out.Unindexed; len(u) != 1 || u[0].ToMicros != u[0].FromMicros+1 {
 		f.t.Errorf("the unindexed ranges are %+v, want the time of the one message that is not indexed", u)
 	}
+	f.send("some-keys", "too-large", `{"text":"`+strings.Repeat("x", 40<<10)+`","orderSn":703}`)
+	testenv.Await(f.t, "a range for each reason", func() error {
+		var reasons []string
+		for _, r := range f.wantFound("some-keys", `{"keys":["701","703"]}`, "", "found", "not-indexed").Unindexed {
+			reasons = append(reasons, string(r.Reason))
+		}
+		slices.Sort(reasons)
+		if want := []string{"limited", "unreadable"}; !slices.Equal(reasons, want) {
+			return fmt.Errorf("got %q, want %q", reasons, want)
+		}
+		return nil
+	})
 
 	f.addTopic("all-keys", "", [][2]string{{`{"parentOrderId":"SO-800002"}`, "SO-800001"}, {"free text", "SO-800003"}}...)
 	f.wantFound("all-keys", `{"keys":["SO-800001","SO-800002","SO-800004"]}`, "", "found", "never", "never")
