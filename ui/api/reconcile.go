@@ -69,7 +69,7 @@ type KeyFates struct {
 	Fates       []KeyFate            `json:"fates"`                 // one for each distinct key, in the order of the list
 	Field       string               `json:"field,omitempty"`       // the fields in which values were matched as business IDs, separated by commas; absent if only keys were
 	OtherFields []string             `json:"otherFields,omitempty"` // other fields that have some of the values, the best first
-	// The period and the reason, if fates are unknown because business IDs could not be searched.
+	// When the topic has unindexed messages, as one range for each reason. Absent unless such messages make a fate unknown.
 	Unindexed []trail.UnindexedRange `json:"unindexed,omitempty"`
 }
 

@@ -35,6 +35,21 @@ describe('reconciliation page', () => {
       await page.getByRole('link', { name: 'order-1' }).waitFor({ state: 'detached' })
       await page.getByRole('link', { name: '<b>lost</b>' }).waitFor()
     }))
+  it('offers a scan for a key that a masked field may have', () => {
+    const responses = {
+      'POST /reconciliation/keys': edit(({ fates, fromMicros, toMicros }) => ({
+        fates: [{ ...fates[0], fate: 'unknown', reason: 'hidden-id' }],
+        unindexed: ['hidden', 'unreadable'].map((reason) => ({ topic: 'orders', reason, fromMicros, toMicros })),
+      })),
+    }
+    const test = async (page) => {
+      await control(page, 'keys').fill('lost-1')
+      await control(page, 'look-up').click()
+      const scan = await control(page, 'unindexed').getByRole('link').getAttribute('href')
+      assert.equal(new URL(scan, page.url()).searchParams.get('text'), 'lost-1')
+    }
+    return inShop(path + '&tab=keys', test, { responses })
+  })
   it('previews what a shorter retention of daily statements deletes', async () => {
     const schedule = { topic: 'orders', group: 'billing', zone: 'UTC' }
     await shopIsOpen()

@@ -186,6 +186,7 @@ function Fates({ pair, list, result }: { pair: Pair; list: KeyList; result: KeyF
   const consumed = result.fates.filter(
     (f) => f.fate === 'once' || f.fate === 'repeated' || (f.fate === 'unknown' && f.times > 0),
   ).length
+  const unsearched = result.fates.find((f) => f.reason === 'not-indexed' || f.reason === 'hidden-id')
   return (
     <>
       <p data-test="answer" role="status" className="sentence">
@@ -203,7 +204,7 @@ function Fates({ pair, list, result }: { pair: Pair; list: KeyList; result: KeyF
         <InlineError error={save.error} />
         <ExportMenu label={w.exportAll} onClick={save.mutate} />
       </div>
-      <Unindexed ranges={result.unindexed} value={result.fates.find((f) => f.reason === 'not-indexed')?.key} />
+      <Unindexed ranges={result.unindexed} value={unsearched?.key} />
       <Totals
         rows={result.totals.filter((r) => r.messages > 0)}
         heading={w.tabs.keys}
