@@ -14,6 +14,7 @@ import {
   grpcConsumer,
   launch,
   open,
+  post,
   sampled,
   screenshot,
   settled,
@@ -334,8 +335,10 @@ describe('console', () => {
 
   it('commits a transaction manually', () =>
     withPage({}, async (page) => {
+      // The demo decides most of its transactions at once, and the others when they are checked.
+      const staysOpen = (h) => Date.now() - h.storedAt > 5000 && h.nextCheckAt - Date.now() > 20_000
       const half = await eventually(
-        async () => (await api('/transactions?topic=points')).halves.find((h) => h.nextCheckAt - Date.now() > 20_000),
+        async () => (await api('/transactions?topic=points')).halves.find(staysOpen),
         60_000,
       )
       await page.goto(`${base}/transactions?key=${half.keys}`)
@@ -358,26 +361,21 @@ describe('console', () => {
 
   it('cancels a scheduled message, and reports a repeated cancellation', () =>
     withPage({}, async (page) => {
-      const last = await eventually(
-        async () => (await api('/scheduled/next?limit=500')).messages.find((m) => m.dueAt - Date.now() > 15_000),
-        60_000,
-      )
+      // The demo's own reminders may be delivered or canceled before the page shows them.
+      const keys = `reminder-${Date.now()}`
+      await post('/topics/reminders/send', { body: '{}', keys, delayMillis: 3600e3 })
+      const pending = (await api('/scheduled/next?limit=500')).messages.find((m) => m.keys === keys)
       await page.goto(base + '/scheduled')
-      await page
-        .locator('.vt-body [role=row]', { hasText: last.keys })
-        .first()
-        .click({ position: { x: 300, y: 10 } })
+      // It is due last, and the table renders only the rows in view.
+      await page.locator('.vt-body [role=row]').first().waitFor()
+      await page.locator('.vt-body').evaluate((rows) => rows.scrollIntoView({ block: 'end' }))
+      await page.locator('.vt-body [role=row]', { hasText: keys }).click({ position: { x: 300, y: 10 } })
       await page.locator('[data-test=cancel]').click()
       await page.locator('[data-test=cancel-go]').click()
-      // The demo may have canceled the message already.
-      await page.locator('[data-test=cancelled]', { hasText: /Canceled\.|already canceled/ }).waitFor()
+      await page.locator('[data-test=cancelled].ok').waitFor()
       await screenshot(page, 'cancelled')
-      const again = await fetch(base + '/api/v1/scheduled/cancel', {
-        method: 'POST',
-        headers: { 'content-type': 'application/json' },
-        body: JSON.stringify({ topic: last.topic, recallHandle: last.recallHandle }),
-      })
-      assert.equal((await again.json()).outcome, 'already')
+      const again = await post('/scheduled/cancel', { topic: pending.topic, recallHandle: pending.recallHandle })
+      assert.equal(again.outcome, 'already')
     }))
 
   it('resets a group to the previewed offsets', () =>

@@ -82,11 +82,14 @@ export async function freeAddress() {
   return `127.0.0.1:${port}`
 }
 
-export const api = async (path) => {
-  const r = await fetch(base + '/api/v1' + path)
+export const api = async (path, request) => {
+  const r = await fetch(base + '/api/v1' + path, request)
   if (!r.ok) throw new Error(`${path}: ${r.status} ${await r.text()}`)
   return r.json()
 }
+
+export const post = (path, body) =>
+  api(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
 
 const varint = (n) => (n < 128 ? [n] : [(n & 127) | 128, ...varint(n >>> 7)])
 const field = (n, body) => [(n << 3) | 2, ...varint(body.length), ...body]
