@@ -386,6 +386,7 @@ func TestTruncatedReplicaDoesNotVote(t *testing.T) {
 	c.AwaitBalanced()
 	whole.Contrail("topic", "create", "orders", "--queues", "1", "--groups", "broker-a")
 	behind.Stop()
+	c.Leader("broker-b") // the stopped node led it, and the command looks for the topic in every broker group
 	whole.Contrail("produce", "orders", "acknowledged")
 	harmed.Kill()
 	whole.Kill()
