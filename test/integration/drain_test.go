@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -131,5 +132,27 @@ func TestStopKeepsTheMajority(t *testing.T) {
 	}
 	if code := second.Wait(testenv.Timeout); code != 0 {
 		t.Errorf("exit code %d", code)
+	}
+}
+
+// A node's replicas vote and lead while it still starts its console, so a signal at that time must not skip the drain.
+func TestSignalAtTheEndOfAStart(t *testing.T) {
+	t.Parallel()
+	c := harness.StartCluster(t, harness.ClusterOptions{})
+	n := c.Nodes[0]
+	n.Stop()
+	earlier := len(n.Log())
+	n.Start()
+	// The alerts start just before the console. The time between the two is too short for the pauses of testenv.Await.
+	for end := time.Now().Add(testenv.Timeout); !strings.Contains(n.Log()[earlier:], "there is no receiver"); time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("the node has not started its alerts")
+		}
+	}
+	if code := n.Drain(); code != 0 {
+		t.Errorf("exit code %d", code)
+	}
+	if endOfDrain := regexp.MustCompile(`msg=drained|not waiting for clients|stopping although`); !endOfDrain.MatchString(n.Log()[earlier:]) {
+		t.Error("the node stopped without a drain")
 	}
 }

@@ -21,14 +21,17 @@ func watchSignals(ctx context.Context, signals <-chan os.Signal, stop func()) <-
 	return first
 }
 
-// startUnlessTerminated starts the node. A signal cancels a start, because there are no clients to wait for yet.
+// startUnlessTerminated starts the node. A signal cancels the start, which may be recovering a long log, until the node has taken
+// up its work in a cluster. From then on clients and majorities may depend on it, so it finishes the start and is then drained.
 func (n *node) startUnlessTerminated(ctx context.Context) error {
 	started := make(chan struct{})
 	defer close(started)
 	go func() {
 		select {
 		case <-n.terminate:
-			n.cancel(nil)
+			if worksInCluster := n.groups.Started.Load() && n.groups.Replicated(); !worksInCluster {
+				n.cancel(nil)
+			}
 		case <-started:
 		}
 	}()
