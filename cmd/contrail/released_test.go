@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// The files in testdata/released list the commands, settings and API of all releases up to 0.6.0. Scripts
+// The files in testdata/released list the commands, settings and API of all releases up to 0.7.0. Scripts
 // and dashboards written against them must work with every later version, so lines are only added, and only
 // for a new release. To extend the API list from a release's OpenAPI document, run:
 //

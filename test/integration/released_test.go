@@ -37,7 +37,7 @@ type release struct {
 
 // releases lists the releases, oldest first. The descriptions of 0.3.0 and 0.4.0 were written by 0.5.0.
 var releases = []release{{"0.1.0", 1798089532537}, {"0.2.0", 1798310916000}, {"0.3.0", 1798586114000},
-	{"0.4.0", 1798747543000}, {"0.5.0", 1798884723000}, {"0.6.0", 1799037459000}}
+	{"0.4.0", 1798747543000}, {"0.5.0", 1798884723000}, {"0.6.0", 1799037459000}, {"0.7.0", 1799497379000}}
 
 var newestRelease = releases[len(releases)-1]
 

@@ -10,7 +10,7 @@ import (
 
 // Version is the number of the release that this source is, or will become. It is in the source because a clone may
 // lack the tags, and `go install` sets no linker flags. deploy/version.sh reads this line.
-const Version = "0.7.0"
+const Version = "0.8.0"
 
 // UnknownRevision is the revision of a program that was built from an archive or a tagged module.
 const UnknownRevision = "unknown"
