@@ -83,7 +83,7 @@ func (c *inbound) handshake() error {
 	if err != nil {
 		return err
 	}
-	c.node, c.purpose = h.node, h.purpose
+	c.node, c.purpose, c.unmarked = h.node, h.purpose, !h.hasTLS()
 	if c.purpose != forMessages {
 		return c.acceptStream()
 	}
@@ -124,12 +124,13 @@ func (c *inbound) takeOver() {
 	}
 }
 
-// inboundState reports whether node's connection to this node is up, and if so, whether it is in plaintext.
-func (t *Transport) inboundState(node uint64) (up, plaintext bool) {
+// addInbound adds the state of a peer's connection to this node to s.
+func (t *Transport) addInbound(s *PeerStatus) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c := t.inbounds[node]
-	return c != nil, c != nil && !usesTLS(c.conn)
+	if c := t.inbounds[s.ID]; c != nil {
+		s.Inbound, s.Plaintext, s.Earlier = true, s.Plaintext || !usesTLS(c.conn), s.Earlier || c.unmarked
+	}
 }
 
 func (c *inbound) cleanup() {

@@ -19,7 +19,7 @@ type writeLock struct {
 	raw    syscall.RawConn
 	try    func(fd uintptr) bool // attempts one nonblocking write of writer.out and sets took
 	took   int
-	rest   []byte // unwritten tail of a frame, for the writer goroutine to finish
+	rest   []byte // unwritten tail of a frame or of its TLS records, for the writer goroutine to finish
 }
 
 // sendDirect tries to write the only queued message without waking the writer. It returns false if
@@ -42,11 +42,15 @@ func (w *writer) writeDirect() bool {
 	if len(items) == 0 { // the writer has already taken it
 		return true
 	}
-	if err := w.add(&items[0]); err == nil { // a message that cannot be encoded is treated as lost
+	err := w.add(&items[0])
+	if err == nil {
 		w.b.endBuffer()
-		w.out, w.lock.took = w.b.bufs, 0
+		w.out, err = w.tls.seal(w.b.bufs)
+	}
+	if err == nil { // otherwise the message is treated as lost
+		w.lock.took = 0
 		_ = w.lock.raw.Write(w.lock.try) // the writer will get the same error
-		for _, b := range unwritten(w.b.bufs, w.lock.took) {
+		for _, b := range unwritten(w.out, w.lock.took) {
 			w.lock.rest = append(w.lock.rest, b...)
 		}
 	}
@@ -69,8 +73,7 @@ func unwritten(bufs net.Buffers, n int) net.Buffers {
 	return bufs
 }
 
-// share enables direct writes, unless the connection uses TLS. A direct write goes to the file descriptor, so it would
-// bypass the encryption.
+// share enables direct writes.
 func (w *writer) share() {
 	tc, ok := w.conn.(*net.TCPConn)
 	if !ok {

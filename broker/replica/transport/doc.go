@@ -23,16 +23,14 @@
 //
 // In the handshake, both sides prove that they have the cluster key, and each checks the other's
 // node ID and incarnation. While the key is rotated, each side proves its own key and accepts either
-// of two. The key authenticates only the handshake, not the data that follows. On
-// an untrusted network use TLS; the proofs are then bound to the TLS session. Options.AllowPlaintext
-// is for the transition only, because an attacker who can reset connections can then force plaintext.
+// of two. The proofs are bound to the TLS session, which protects the data that follows.
+// Options.AllowPlaintext admits only a peer that proves in the handshake that it has no TLS.
 //
 // # Concurrency
 //
 // One goroutine accepts connections, and one reads each accepted connection. Each peer has a
 // goroutine that dials and writes, and one that reads pongs. A sender writes a short message
 // directly to the socket if nothing else is queued, because that is cheaper than waking the writer.
-// With TLS, only the writer writes.
 //
 // Callbacks can run on any of these goroutines, and Unreachable also inside Send. None may block,
 // except Stream. Message is never called concurrently for the same sending node.

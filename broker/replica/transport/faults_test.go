@@ -75,7 +75,7 @@ func dialAs(t testing.TB, n *node, id uint64) net.Conn {
 	t.Cleanup(func() { c.Close() })
 	_ = c.SetDeadline(time.Now().Add(20 * time.Second))
 	me := identity{cluster: "test", node: id, incarnation: 100 + id, key: []byte("secret")}
-	if err := me.dial(c, n.opts.Node, forMessages); err != nil {
+	if _, err := me.dial(c, n.opts.Node, forMessages); err != nil {
 		t.Fatal(err)
 	}
 	return c

@@ -25,6 +25,7 @@ import (
 // The purpose is 0 for messages and 1 for a stream; the acceptor echoes it. A nonzero verdict ends the
 // handshake. "to" is the node that the sender expects to reach. The role makes the two proofs differ, which
 // prevents reflecting a proof back to its sender. Without TLS, the binding is all zeros.
+// The nonce of a node that has TLS starts with hasTLSMark, and is otherwise random.
 const (
 	version        = 2
 	magic          = "CONTRAIL"
@@ -40,6 +41,11 @@ const (
 	roleAcceptor = 'A'
 )
 
+// hasTLSMark lets two nodes that have TLS notice that someone has pushed them to plaintext. The proofs cover it, so it cannot
+// be removed without the key. It is in the nonce because releases up to 0.7.0, which never send it, accept any nonce. TLS
+// 1.3 protects itself in the same way (RFC 8446, 4.1.3).
+const hasTLSMark = "HAS TLS\x01"
+
 // verdict is one side's handshake result: welcome, or the reason for rejecting the other side.
 type verdict byte
 
@@ -52,11 +58,12 @@ const (
 	notVetted
 	noStreams
 	manyStreams
+	needlessPlaintext
 )
 
 var verdicts = [...]string{"welcome", "protocol version mismatch", "cluster name mismatch", "node ID mismatch",
 	"cluster key mismatch", "node or incarnation not accepted", "streams are not supported",
-	"too many streams from this node"}
+	"too many streams from this node", "plaintext between nodes that have TLS"}
 
 func (v verdict) String() string {
 	if int(v) < len(verdicts) {
@@ -81,6 +88,8 @@ func (h *hello) append(dst []byte) []byte {
 	dst = binary.LittleEndian.AppendUint64(dst, h.incarnation)
 	return append(append(append(dst, h.nonce[:]...), h.purpose), h.cluster...)
 }
+
+func (h *hello) hasTLS() bool { return string(h.nonce[:len(hasTLSMark)]) == hasTLSMark }
 
 // readHello reads a hello from r, without reading ahead.
 func readHello(r io.Reader) (hello, error) {
@@ -110,6 +119,7 @@ type identity struct {
 	cluster           string
 	node, incarnation uint64
 	key, secondaryKey []byte
+	hasTLS            bool
 	vet               func(node, incarnation uint64) error
 }
 
@@ -126,11 +136,14 @@ func (id *identity) hello(to uint64, purpose uint8) hello {
 	h := hello{version: version, node: id.node, to: to, incarnation: id.incarnation, purpose: purpose,
 		cluster: id.cluster}
 	_, _ = rand.Read(h.nonce[:]) // never fails
+	if id.hasTLS {
+		copy(h.nonce[:], hasTLSMark)
+	}
 	return h
 }
 
-// check validates a peer's hello. from is the expected node, or 0 to accept any other node.
-func (id *identity) check(h *hello, from uint64) error {
+// check validates a peer's hello, which arrived on conn. from is the expected node, or 0 to accept any other node.
+func (id *identity) check(conn net.Conn, h *hello, from uint64) error {
 	switch {
 	case h.version != version:
 		return &rejection{otherVersion, h.node, fmt.Sprintf("peer has protocol version %d, this node has %d", h.version, version)}
@@ -142,6 +155,8 @@ func (id *identity) check(h *hello, from uint64) error {
 		return &rejection{otherNode, h.node, fmt.Sprintf("peer claims to be node %d, this is node %d", h.node, id.node)}
 	case from != 0 && h.node != from:
 		return &rejection{otherNode, h.node, fmt.Sprintf("peer claims to be node %d, expected node %d", h.node, from)}
+	case id.hasTLS && h.hasTLS() && !usesTLS(conn):
+		return &rejection{needlessPlaintext, h.node, "both nodes have TLS, but the TLS handshake was interrupted"}
 	}
 	return nil
 }
@@ -191,40 +206,40 @@ func readVerdict(r io.Reader) error {
 	return nil
 }
 
-// dial performs the dialer's side of the handshake with node to.
-func (id *identity) dial(conn net.Conn, to uint64, purpose uint8) error {
+// dial performs the dialer's side of the handshake with node to, and returns that node's hello.
+func (id *identity) dial(conn net.Conn, to uint64, purpose uint8) (*hello, error) {
 	binding, err := bindingOf(conn)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	own := id.hello(to, purpose)
 	dialer := own.append(nil)
 	if _, err := conn.Write(dialer); err != nil {
-		return err
+		return nil, err
 	}
 	if err := readVerdict(conn); err != nil {
-		return err
+		return nil, err
 	}
 	theirs, err := readHello(conn)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var proof [sha256.Size]byte
 	if _, err := io.ReadFull(conn, proof[:]); err != nil {
-		return err
+		return nil, err
 	}
 	acceptor := theirs.append(nil)
-	if err := id.check(&theirs, to); err != nil {
-		return reject(conn, err)
+	if err := id.check(conn, &theirs, to); err != nil {
+		return nil, reject(conn, err)
 	}
 	if err := id.authenticate(&theirs, proof[:], roleAcceptor, binding, dialer, acceptor); err != nil {
-		return reject(conn, err)
+		return nil, reject(conn, err)
 	}
 	if _, err := conn.Write(append([]byte{byte(welcome)},
 		prove(id.key, roleDialer, binding, dialer, acceptor)...)); err != nil {
-		return err
+		return nil, err
 	}
-	return readVerdict(conn)
+	return &theirs, readVerdict(conn)
 }
 
 // accept performs the acceptor's side of the handshake and returns the dialer's hello. The caller
@@ -238,7 +253,7 @@ func (id *identity) accept(conn net.Conn) (*hello, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := id.check(&theirs, 0); err != nil {
+	if err := id.check(conn, &theirs, 0); err != nil {
 		return nil, reject(conn, err)
 	}
 	own := id.hello(theirs.node, theirs.purpose)

@@ -40,6 +40,7 @@ type peer struct {
 	ended              bool
 	connected          bool
 	secured            bool // the latest connection uses TLS
+	unmarked           bool // the hello of the latest connection lacks hasTLSMark
 	since              time.Time
 	lastError          string
 	lastErrorAt        time.Time
@@ -212,28 +213,30 @@ func (p *peer) connectAndServe(ctx context.Context, addr string) error {
 	defer socket.Close()
 	defer context.AfterFunc(ctx, func() { socket.Close() })()
 	limitUnsent(socket)
-	if err := p.handshake(conn); err != nil {
+	theirs, err := p.handshake(conn)
+	if err != nil {
 		return err
 	}
-	p.markConnected(addr, usesTLS(conn))
+	p.markConnected(addr, usesTLS(conn), theirs)
 	return p.serve(ctx, conn, socket)
 }
 
-func (p *peer) handshake(conn net.Conn) error {
+func (p *peer) handshake(conn net.Conn) (*hello, error) {
 	if err := conn.SetDeadline(time.Now().Add(p.t.limits.handshake)); err != nil {
-		return err
+		return nil, err
 	}
-	if err := p.t.id.dial(conn, p.id, forMessages); err != nil {
-		return err
+	theirs, err := p.t.id.dial(conn, p.id, forMessages)
+	if err != nil {
+		return nil, err
 	}
-	return conn.SetDeadline(time.Time{})
+	return theirs, conn.SetDeadline(time.Time{})
 }
 
 // markConnected records and logs a successful connection.
-func (p *peer) markConnected(addr string, secured bool) {
+func (p *peer) markConnected(addr string, secured bool, theirs *hello) {
 	p.traffic.connects.Add(1)
 	p.mu.Lock()
-	p.connected, p.secured, p.since = true, secured, time.Now()
+	p.connected, p.secured, p.unmarked, p.since = true, secured, !theirs.hasTLS(), time.Now()
 	p.mu.Unlock()
 	p.t.opts.Log.Info("node transport: connected", "peer", p.id, "addr", addr, "tls", secured)
 }

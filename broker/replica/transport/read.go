@@ -17,7 +17,7 @@ const (
 	maxInternedGroups = 1024     // group names interned per connection
 )
 
-// inbound is an accepted connection. Other goroutines use only socket and done, and conn once the handshake has
+// inbound is an accepted connection. Other goroutines use only socket and done, and conn and unmarked once the handshake has
 // added the connection to Transport.inbounds.
 type inbound struct {
 	t        *Transport
@@ -26,6 +26,7 @@ type inbound struct {
 	addr     string
 	node     uint64 // the dialer's node ID
 	purpose  uint8
+	unmarked bool    // the dialer's hello lacks hasTLSMark
 	stream   *stream // wraps conn if the connection is a stream
 	br       *bufio.Reader
 	head     [frameHead + pingBody]byte

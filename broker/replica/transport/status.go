@@ -15,6 +15,7 @@ type PeerStatus struct {
 	Since     time.Time     // when Connected last changed
 	Inbound   bool          // the peer's connection to this node is up
 	Plaintext bool          // a connection in either direction is up and does not use TLS
+	Earlier   bool          // a connection is up, on which the peer has proved that it runs a release before 0.8.0 or has no TLS
 	RoundTrip time.Duration // round-trip time of the latest ping; 0 before the first pong
 	// QueuedBytes and QueuedMessages cover both lanes, including messages that are being written.
 	QueuedBytes, QueuedMessages     int64
@@ -58,8 +59,7 @@ func (t *Transport) Peers() []PeerStatus {
 	var all []PeerStatus
 	for _, p := range *t.peers.Load() {
 		s := p.status()
-		up, plaintext := t.inboundState(p.id)
-		s.Inbound, s.Plaintext = up, s.Plaintext || plaintext
+		t.addInbound(&s)
 		all = append(all, s)
 	}
 	slices.SortFunc(all, func(a, b PeerStatus) int { return cmp.Compare(a.ID, b.ID) })
@@ -76,7 +76,7 @@ func (p *peer) status() PeerStatus {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.Addr, s.Connected, s.Since, s.LastError, s.LastErrorAt = p.addr, p.connected, p.since, p.lastError, p.lastErrorAt
-	s.Plaintext = p.connected && !p.secured
+	s.Plaintext, s.Earlier = p.connected && !p.secured, p.connected && p.unmarked
 	s.QueuedBytes = int64(p.raft.bytes + p.peerMessages.bytes)
 	s.QueuedMessages = int64(p.raft.messages + p.peerMessages.messages)
 	return s

@@ -148,7 +148,7 @@ func (c *stream) connect(ctx context.Context, addr string) (err error) {
 		return err
 	}
 	leave := context.AfterFunc(ctx, func() { c.socket.Close() })
-	err = c.t.id.dial(c.Conn, c.node, forStream)
+	_, err = c.t.id.dial(c.Conn, c.node, forStream)
 	if !leave() && err == nil {
 		err = ctx.Err()
 	}

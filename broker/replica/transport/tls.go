@@ -25,7 +25,8 @@ var (
 // connection: closing a TLS connection sends an alert, which can block for seconds.
 //
 // With Options.AllowPlaintext, dial tries again in plaintext if the peer hangs up without a TLS response, as a node
-// without TLS does. It never does so after a certificate was rejected.
+// without TLS does. It never does so after a certificate was rejected. Anyone on the network can cause such a hang-up, so the
+// handshake that follows fails unless the peer really has no TLS; see hasTLSMark.
 func (t *Transport) dial(ctx context.Context, addr string) (conn, socket net.Conn, err error) {
 	ctx, cancel := context.WithTimeout(ctx, t.limits.handshake)
 	defer cancel()
@@ -35,7 +36,7 @@ func (t *Transport) dial(ctx context.Context, addr string) (conn, socket net.Con
 	if err != nil || t.tls == nil {
 		return socket, socket, err
 	}
-	secured := tls.Client(socket, t.tlsFor(addr))
+	secured := tls.Client(&recordSink{Conn: socket}, t.tlsFor(addr))
 	if err = secured.HandshakeContext(ctx); err == nil {
 		return secured, socket, nil
 	}

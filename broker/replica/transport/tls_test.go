@@ -58,7 +58,7 @@ func checkLink(t *testing.T, a, b *node, plaintext bool) {
 	direct := p.writer != nil
 	p.mu.Unlock()
 	if out, in := a.status(t, 2), b.status(t, 1); out.Plaintext != plaintext || in.Plaintext != plaintext ||
-		direct != plaintext || out.Connects != 1 {
+		!direct || out.Earlier != (b.tls == nil) || in.Earlier != (a.tls == nil) || out.Connects != 1 {
 		t.Errorf("want plaintext %t; got direct writes %t, dialer %+v, acceptor %+v", plaintext, direct, out, in)
 	}
 	c, err := a.Dial(timeoutContext(t), 2)

@@ -63,8 +63,8 @@ type Options struct {
 	SecondaryKey []byte
 	// TLS, if set, is used in both directions. The minimum version is always TLS 1.3.
 	TLS *tls.Config
-	// AllowPlaintext lets a node with TLS communicate with nodes without it, so that a running cluster can enable TLS
-	// one node at a time.
+	// AllowPlaintext lets a node with TLS communicate with nodes without it, so that a running cluster can be upgraded,
+	// or enable TLS, one node at a time.
 	AllowPlaintext bool
 	// Vet is called during each handshake, in both directions, after the peer has proved the key.
 	// An error rejects the peer.
@@ -139,7 +139,7 @@ func start(o Options, l limits) (*Transport, error) {
 	t := &Transport{opts: o, limits: l, listener: listener, started: time.Now(),
 		id: identity{cluster: o.Cluster, node: o.Node, incarnation: o.Incarnation, key: bytes.Clone(o.Key),
 			secondaryKey: bytes.Clone(o.SecondaryKey),
-			vet:          o.Vet},
+			hasTLS:       o.TLS != nil, vet: o.Vet},
 		limited: limitlog.New(o.Log, "node transport: "),
 		conns:   map[*inbound]struct{}{}, inbounds: map[uint64]*inbound{}, streams: map[*stream]struct{}{}}
 	if o.TLS != nil {

@@ -485,7 +485,7 @@ func TestProofIsNotReflected(t *testing.T) {
 		t.Error("proofs of two roles are equal")
 	}
 	echo := id.hello(1, forMessages)
-	if err := id.check(&echo, 2); err == nil {
+	if err := id.check(nil, &echo, 2); err == nil {
 		t.Error("a node accepts itself")
 	}
 }

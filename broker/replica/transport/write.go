@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"bufio"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -15,8 +14,7 @@ import (
 
 const (
 	unsentBytes = 256 << 10
-	tlsBytes    = 64 << 10 // buffer size for writes to a TLS connection
-	batchKeep   = 1024     // largest batch slice that is reused, in items
+	batchKeep   = 1024 // largest batch slice that is reused, in items
 )
 
 // limitUnsent limits the unsent data in the socket buffer, because a new raft message has to wait
@@ -34,21 +32,21 @@ func limitUnsent(conn net.Conn) {
 // writer writes frames to one connection.
 type writer struct {
 	p        *peer
-	conn     net.Conn
-	items    []item // the current batch
+	conn     net.Conn // the socket
+	items    []item   // the current batch
 	b        builder
-	out      net.Buffers   // buffers for the next writev
-	tls      *bufio.Writer // nil for plain TCP
+	out      net.Buffers // buffers for the next writev
+	tls      *sealer     // nil for plain TCP
 	deadline time.Time
 	lock     writeLock
 }
 
 // serve writes queued messages to conn until the connection ends. See Transport.dial for socket.
 func (p *peer) serve(ctx context.Context, conn, socket net.Conn) error {
-	w := &writer{p: p, conn: conn}
+	w := &writer{p: p, conn: socket}
 	w.b.reset()
 	if tc, ok := conn.(*tls.Conn); ok {
-		w.tls = bufio.NewWriterSize(tc, tlsBytes)
+		w.tls = newSealer(tc)
 	}
 	var readErr error
 	silent := make(chan struct{})
@@ -174,9 +172,6 @@ func (w *writer) flush() error {
 			return fmt.Errorf("write: %w", err)
 		}
 	}
-	if w.tls != nil {
-		return w.tls.Flush()
-	}
 	return nil
 }
 
@@ -196,16 +191,11 @@ func (w *writer) push() error {
 	if err := w.extend(); err != nil {
 		return err
 	}
-	if w.tls == nil {
-		_, err := w.out.WriteTo(w.conn)
-		return err
+	var err error
+	if w.out, err = w.tls.seal(w.out); err == nil {
+		_, err = w.out.WriteTo(w.conn)
 	}
-	for _, b := range w.out {
-		if _, err := w.tls.Write(b); err != nil {
-			return err
-		}
-	}
-	return nil
+	return err
 }
 
 // extend extends the write deadline. That is costly, so it does so only after a fifth of the
