@@ -52,6 +52,13 @@ func HasName(addr string) bool {
 	return err == nil && !isIP(host)
 }
 
+// IsLoopback reports whether the host of addr is a loopback address or localhost.
+func IsLoopback(addr string) bool {
+	host, _, _ := net.SplitHostPort(addr)
+	ip, _ := netip.ParseAddr(host)
+	return ip.IsLoopback() || strings.EqualFold(host, "localhost")
+}
+
 // Listen returns the listen address for the advertised address addr. For a host name it uses all
 // interfaces, because the name may not resolve yet or may still resolve to an old address.
 func Listen(addr string) string {

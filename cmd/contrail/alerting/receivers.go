@@ -72,6 +72,7 @@ func (c *client) receiverCommand() *cobra.Command {
 				}
 				save.Secret = &secret
 			}
+			c.SendsSecret = save.URL != "" || save.Secret != nil
 			return c.changeAlerting(cmd, &api.ChangeAlerting{Receivers: []api.SaveReceiver{save}})
 		},
 	}

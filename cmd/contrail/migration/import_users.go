@@ -117,7 +117,7 @@ func createUser(addr string, u listedUser, acl admin.UserPolicies) error {
 	put := func(code int32, body any, field, value string) error {
 		b, err := json.Marshal(body)
 		if err == nil {
-			_, err = admin.Do(addr, code, b, rpc.Field{Name: field, Value: value})
+			_, err = admin.DoEncrypted(addr, code, b, rpc.Field{Name: field, Value: value})
 		}
 		return err
 	}

@@ -97,6 +97,7 @@ func (m *migrator) run(cmd *cobra.Command, topics []string) error {
 	}
 	s.Step, s.Topics, s.NameServers, s.Cluster = cmd.Name(), topics, m.from.NameServers, m.from.Name
 	s.AccessKey, s.Secret = as.AccessKey, as.SecretKey
+	m.SendsSecret = s.Secret != ""
 	s.PollMillis, s.MaxPauseMillis, s.DueAfterMillis = m.poll.Milliseconds(), m.maxPause.Milliseconds(), m.dueAfter.Milliseconds()
 	if m.ordered || m.unordered {
 		s.Ordered = &m.ordered

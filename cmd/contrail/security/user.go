@@ -28,6 +28,7 @@ type userClient struct {
 	actions    []string
 	from       []string
 	teams      []string
+	hasSecret  bool // the request contains a new secret
 }
 
 // UserCommand returns the "contrail user" command.
@@ -95,7 +96,11 @@ func (a *userClient) send(done string, code int32, body any, fields ...rpc.Field
 			return err
 		}
 	}
-	if _, err := admin.Do(a.Addr, code, b, fields...); err != nil {
+	do := admin.Do
+	if a.hasSecret {
+		do = admin.DoEncrypted
+	}
+	if _, err := do(a.Addr, code, b, fields...); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintln(a.out, done)
@@ -109,6 +114,7 @@ func (a *userClient) update(name string, changed map[string]string) error {
 // newSecret returns the secret from --new-secret-file or generates one. For a generated secret,
 // notice is the text that shows it to the user.
 func (a *userClient) newSecret() (secret, notice string, err error) {
+	a.hasSecret = true
 	if a.secretFile != "" {
 		secret, err = config.ReadSecret(a.secretFile)
 		return secret, "", err

@@ -43,6 +43,8 @@ type Console struct {
 	Language string
 	// Unmask asks for the values that masking rules hide.
 	Unmask bool
+	// SendsSecret says that the requests contain a secret, and so must be encrypted even if they have no credentials.
+	SendsSecret bool
 	// Omitted lists the broker groups missing from the last response because the node reaches no
 	// replica of them.
 	Omitted string
@@ -199,7 +201,7 @@ func (c *Console) openAccepting(ctx context.Context, method, path string, body i
 	} else if hasToken {
 		req.Header.Set("Authorization", "Bearer "+as.Token)
 	}
-	resp, err := send(req, as.Verifying())
+	resp, err := send(req, as.Verifying(), as.HasCredentials() || c.SendsSecret)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func Probe(ctx context.Context, u url.URL) (string, inspect.NodeID, error) {
 		return "", "", err
 	}
 	req.Header.Set("User-Agent", api.CommandAgent)
-	resp, err := send(req, admin.CurrentIdentity.Load().Verifying())
+	resp, err := send(req, admin.CurrentIdentity.Load().Verifying(), false)
 	if err != nil {
 		return "", "", err
 	}

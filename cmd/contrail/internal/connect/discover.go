@@ -27,8 +27,8 @@ import (
 // ErrOtherCluster reports that a discovered address does not lead to the cluster that the user named.
 var ErrOtherCluster = errors.New("that address does not lead to the same cluster from here")
 
-// ErrPlaintext reports that a discovered port could receive credentials or secrets without encryption.
-var ErrPlaintext = errors.New("the connection would have no TLS, so credentials and secrets would be sent unencrypted")
+// ErrPlaintext reports that a discovered port on another machine would be used with less protection than the user may expect.
+var ErrPlaintext = errors.New("the connection would have no verified TLS, so someone on the network could intercept it")
 
 // console returns the URL of the console.
 func (s *resolved) console(ctx context.Context) (string, error) {
