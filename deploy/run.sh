@@ -11,7 +11,7 @@ flock -n 9 || { echo "make run is already running in this directory; stop it wit
 : > run/contrail.log
 otlp=127.0.0.1:4318
 if (: < /dev/tcp/127.0.0.1/4318) 2> /dev/null; then otlp=127.0.0.1:14318; fi # a collector already has OTLP's usual port
-# The demo has no access control, so it stays on loopback unless these variables are set.
+# The demo has no access control, so it stays on loopback. Saying so lets it start on the data of releases whose demo did not.
 export CONTRAIL_NAME_SERVER_LISTEN=${CONTRAIL_NAME_SERVER_LISTEN:-127.0.0.1:9876}
 export CONTRAIL_REMOTING_LISTEN=${CONTRAIL_REMOTING_LISTEN:-127.0.0.1:10911} CONTRAIL_GRPC_LISTEN=${CONTRAIL_GRPC_LISTEN:-127.0.0.1:8081}
 # serve runs the broker and restarts it when it exits, so that users can kill it and watch it recover. An exit code from 1 to 127
@@ -77,7 +77,7 @@ cat <<TXT
     Something in the shop goes wrong without any error. Within three minutes, the overview says what.
     run/demo.log says when you have repaired it.
 
-  Access control is off, so by default only this machine can connect (see docs/networks.md).
+  The demo has no access control, so by default only this machine can connect (see docs/networks.md).
   The first start downloads the trail engine's library (167 MB). The console shows the progress, and nothing is lost in the meantime.
   Press Ctrl-C to stop.
 

@@ -26,7 +26,7 @@ func TestConfigCheck(t *testing.T) {
 			t.Errorf("%s: got %s, %v", budget, out, err)
 		}
 	}
-	write("dir: /srv/data\nlog: {keepFor: 10d, segmentBytes: 64MiB}\ntrail: {engine: 'clickhouse://me:hidden@ch:8123/x'}\nremoting: {advertise: '10.0.0.5:10911'}\n")
+	write("dir: /srv/data\naccess.mode: off\nlog: {keepFor: 10d, segmentBytes: 64MiB}\ntrail: {engine: 'clickhouse://me:hidden@ch:8123/x'}\nremoting: {advertise: '10.0.0.5:10911'}\n")
 	out, err := runCommand("config", "check", file)
 	if err != nil {
 		t.Fatal(err)
@@ -45,6 +45,7 @@ func TestConfigCheck(t *testing.T) {
 	}
 
 	for text, want := range map[string]string{
+		"console.listen: ':8080'":   `add the line "access.mode: off"`,
 		"keepfor: 3d":               "did you mean log.keepFor?",
 		"log: {segmentBytes: 1MiB}": "log.segmentBytes 1048576: must be between 33554432",
 		"replication: {id: 1, keyFile: /none, nodes: [{id: 1, listen: '127.0.0.1:1', nameServer: '127.0.0.1:2', brokers: {b: '127.0.0.1:3'}}]}": "would not start on this machine: replication.keyFile",
@@ -70,6 +71,10 @@ func TestServiceUnitAndImage(t *testing.T) {
 	image, err := os.ReadFile("../../deploy/server/Dockerfile")
 	if err != nil {
 		t.Fatal(err)
+	}
+	sample, err := config.Load("../../deploy/server/node.yaml")
+	if err != nil || sample.Access.Mode != "enforce" || !strings.Contains(string(image), `\naccess.mode: enforce\n`) {
+		t.Errorf("the package and the image must enforce access control: %v", err)
 	}
 	if !regexp.MustCompile(`(?m)^USER \d+:\d+$`).Match(image) {
 		t.Error("the image's user is not numeric")

@@ -1,13 +1,11 @@
-# Opens the nodes of cluster.yaml to other machines, through HAProxy and with access control. See docs/networks.md.
+# Opens the nodes of cluster.yaml to other machines, through HAProxy and always with access control. See docs/networks.md.
 #
 #   export PUBLIC_HOST=mq.example.com               # the name or IP address at which clients reach this machine
-#   export ADMIN_SECRET=$(openssl rand -hex 16)     # save this: it is the secret of the user admin
 #   docker compose -f deploy/compose/cluster.yaml -f deploy/compose/cluster-external.yaml up -d
 #
 # Clients use PUBLIC_HOST:9877, both as the name server and as the gRPC endpoint. Go, C++ and older Java remoting clients
 # are then sent to the ports 9878 to 9880. This file changes the Docker network, so run `down` first if the cluster is up.
 x-node: &node
-  secrets: [admin]
   environment:
     CONTRAIL_EXTERNAL_LISTEN: ":9877"
     CONTRAIL_EXTERNAL_ADVERTISE: "${PUBLIC_HOST:?set it to the name or IP address at which clients reach this machine}:9877"
@@ -15,7 +13,6 @@ x-node: &node
     CONTRAIL_EXTERNAL_TRUSTED_PROXIES: "${SUBNET:-172.30.77}.10"
     CONTRAIL_EXTERNAL_APPLICATIONS_ONLY: "true"
     CONTRAIL_ACCESS_MODE: enforce
-    CONTRAIL_ACCESS_SECRET_FILE: /run/secrets/admin
 services:
   node1: *node
   node2: *node
@@ -26,13 +23,9 @@ services:
     ports: ["9877-9880:9877-9880"]
     networks: {default: {ipv4_address: "${SUBNET:-172.30.77}.10"}}
     configs: [{source: haproxy, target: /usr/local/etc/haproxy/haproxy.cfg}]
-  prometheus:
-    secrets: [admin]
 networks:
   default:
     ipam: {config: [{subnet: "${SUBNET:-172.30.77}.0/24", ip_range: "${SUBNET:-172.30.77}.128/25"}]}
-secrets:
-  admin: {environment: ADMIN_SECRET}
 configs:
   haproxy:
     content: |
@@ -54,15 +47,3 @@ configs:
         server node1 node1
         server node2 node2
         server node3 node3
-  prometheus:
-    content: |
-      global: {scrape_interval: 15s, evaluation_interval: 15s}
-      rule_files: [contrail.rules.yaml]
-      alerting: {alertmanagers: [{static_configs: [{targets: ["alertmanager:9093"]}]}]}
-      scrape_configs:
-        - job_name: contrail
-          basic_auth: {username: admin, password_file: /run/secrets/admin}
-          static_configs: # links in alerts and dashboards lead to the published ports
-            - {targets: ["node1:8080"], labels: {contrail_console: "http://localhost:8080"}}
-            - {targets: ["node2:8080"], labels: {contrail_console: "http://localhost:8081"}}
-            - {targets: ["node3:8080"], labels: {contrail_console: "http://localhost:8082"}}

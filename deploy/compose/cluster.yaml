@@ -1,9 +1,11 @@
 # Three nodes with Prometheus, Alertmanager and Grafana, for clients in the same Docker network (contrail_default):
 #
-#   export CONTRAIL_KEY=$(openssl rand -hex 32)      # save this key: it authenticates the nodes and encrypts stored user secrets
+#   export CONTRAIL_KEY=$(openssl rand -hex 32)      # save this key: it encrypts the nodes' traffic and stored user secrets
+#   export ADMIN_SECRET=$(openssl rand -hex 16)      # save this too: it is the secret of the user admin
 #   docker compose -f deploy/compose/cluster.yaml up -d
 #
 # Name servers: node1:9876;node2:9876;node3:9876, gRPC: node1:8081. Consoles: http://localhost:8080 to 8082, Grafana: http://localhost:3000.
+# Clients need credentials (docs/access.md), unless you also export ACCESS_MODE=off.
 # For clients outside that network, add cluster-external.yaml.
 name: contrail
 x-node: &node
@@ -11,6 +13,7 @@ x-node: &node
   stop_grace_period: 90s
   restart: unless-stopped
   configs: [{source: node, target: /etc/contrail/node.yaml}]
+  secrets: [admin]
 services:
   node1:
     <<: *node
@@ -32,6 +35,7 @@ services:
     command: [--config.file=/etc/prometheus/prometheus.yml, --storage.tsdb.path=/prometheus, "--web.external-url=http://localhost:9090"]
     ports: ["127.0.0.1:9090:9090"]
     configs: [{source: prometheus, target: /etc/prometheus/prometheus.yml}]
+    secrets: [admin]
     volumes: ["../../alerts/prometheus/contrail.rules.yaml:/etc/prometheus/contrail.rules.yaml:ro", "prometheus:/prometheus"]
   alertmanager:
     image: prom/alertmanager:v0.33.1
@@ -43,11 +47,14 @@ services:
     ports: ["127.0.0.1:3000:3000"]
     configs: [{source: datasource, target: /etc/grafana/provisioning/datasources/prometheus.yaml}]
     volumes: ["../grafana/provisioning/dashboards:/etc/grafana/provisioning/dashboards:ro", "../../dashboards:/var/lib/grafana/dashboards/contrail:ro"]
+secrets:
+  admin: {environment: ADMIN_SECRET}
 configs:
   node:
     content: |
       dir: /var/lib/contrail
-      console: {listen: "0.0.0.0:8080"}
+      console: {listen: "0.0.0.0:8080", hosts: [node1, node2, node3]}
+      access: {mode: "${ACCESS_MODE:-enforce}", secretFile: /run/secrets/admin}
       alerts: {pageURL: "http://localhost:8080"}
       replication:
         id: 1 # overridden by each node's --id
@@ -63,6 +70,7 @@ configs:
       alerting: {alertmanagers: [{static_configs: [{targets: ["alertmanager:9093"]}]}]}
       scrape_configs:
         - job_name: contrail
+          basic_auth: {username: admin, password_file: /run/secrets/admin}
           static_configs: # links in alerts and dashboards lead to the published ports
             - {targets: ["node1:8080"], labels: {contrail_console: "http://localhost:8080"}}
             - {targets: ["node2:8080"], labels: {contrail_console: "http://localhost:8081"}}

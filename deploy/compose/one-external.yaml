@@ -1,4 +1,4 @@
-# Opens the node of one.yaml to other machines, on one port and with access control. See docs/networks.md.
+# Opens the node of one.yaml to other machines, on one port and always with access control. See docs/networks.md.
 #
 #   export PUBLIC_HOST=mq.example.com               # the name or IP address at which clients reach this machine
 #   export ADMIN_SECRET=$(openssl rand -hex 16)     # save this: it is the secret of the user admin

@@ -21,6 +21,6 @@ scrape_configs:
     # scheme: https
     # tls_config: {ca_file: /etc/prometheus/contrail-ca.crt}
     static_configs:
-      - targets: ["10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"] # console.listen of each node
+      - targets: ["10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"] # console.listen of each node; a name must be in console.hosts
         # Links in alerts and dashboards lead to a node that is up. If users reach the console at a different address, set it here:
         # labels: {contrail_console: "https://contrail.example.com"}

@@ -6,7 +6,8 @@ RUN groupadd --gid 10001 contrail && useradd --uid 10001 --gid 10001 --no-create
 COPY contrail /usr/local/bin/
 RUN contrail --version
 # The image's defaults are in a file, because flags would take precedence over environment variables.
-RUN printf 'dir: /var/lib/contrail\nconsole.listen: 0.0.0.0:8080\n' > /etc/contrail-image.yaml
+# The first start writes the secret of the user admin to /var/lib/contrail/admin.secret.
+RUN printf 'dir: /var/lib/contrail\nconsole.listen: 0.0.0.0:8080\naccess.mode: enforce\n' > /etc/contrail-image.yaml
 # The user is numeric because Kubernetes' runAsNonRoot cannot verify a user name.
 USER 10001:10001
 # Cache the trail engine's library on the data volume, so that it is downloaded only once.

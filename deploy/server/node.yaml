@@ -6,12 +6,12 @@ console:
   # cert: /etc/contrail/tls.crt
   # key: /etc/contrail/tls.key
 access:
-  mode: observe # off allows everything; observe reports the requests that enforce would reject
+  mode: enforce # off allows everything; observe only reports the requests that enforce would reject
   secretFile: /etc/contrail/admin.secret
 replication:
   id: 1
   keyFile: /etc/contrail/cluster.key
-  # For mutual TLS between nodes, see docs/tls.md:
+  # The key encrypts the traffic between nodes. To use your own certificates instead, see docs/tls.md:
   # tls: {mode: permissive, cert: /etc/contrail/tls.crt, key: /etc/contrail/tls.key, ca: /etc/contrail/ca.crt}
   nodes:
     - {id: 1, listen: 10.0.0.1:7911, nameServer: 10.0.0.1:9876, grpc: 10.0.0.1:8081, brokers: {broker-a: 10.0.0.1:10911, broker-b: 10.0.0.1:10921, broker-c: 10.0.0.1:10931}}

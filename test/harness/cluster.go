@@ -40,6 +40,8 @@ type ClusterOptions struct {
 	Proxied    bool        // traffic between the nodes passes through a FaultyProxy
 	Before     func(*Node) // if not nil, it is called before a node's first start
 	Trail      string      // trail.engine; empty: off
+	// NoAccessMode leaves access.mode unset even with Namespaces, where it is otherwise off unless Extra sets it.
+	NoAccessMode bool
 	// As signs the requests that find the leaders. It is needed if access control is enforced.
 	As wire.Identity
 	// TrailOf, if not nil, returns the whole trail section of a node in YAML, and replaces Trail.
@@ -63,9 +65,10 @@ type Node struct {
 	Listen, NameServer, Console string
 	GRPC                        string
 	Brokers                     map[string]string
-	Dir                         string // the data directory
-	Config                      string // the configuration file
-	Program                     string // the program of the next Start; empty: Binary
+	Dir                         string   // the data directory
+	Config                      string   // the configuration file
+	Program                     string   // the program of the next Start; empty: Binary
+	Env                         []string // further variables for the next Start
 
 	c    *Cluster
 	host string
@@ -197,6 +200,9 @@ func (n *Node) config() string {
 	fmt.Fprintf(&b, "node: node-%d\ndir: %s\nconsole: {listen: %q, allowChanges: true}\ntrail: %s\n",
 		n.ID, n.Dir, c.listen(n.Console), trail)
 	fmt.Fprintf(&b, "log:\n  segmentBytes: 33554432\n%s", n.c.opts.Extra)
+	if c.Lan != nil && !c.opts.NoAccessMode && !strings.Contains(c.opts.Extra, "access:") { // the namespaces are other machines
+		b.WriteString("access: {mode: \"off\"}\n")
+	}
 	initial := "1, 2, 3"
 	if c.opts.Alone {
 		initial = "1"
@@ -237,6 +243,7 @@ func (n *Node) Start() {
 		args = append([]string{"ip", "netns", "exec", n.c.Lan.Namespace(n.ID)}, args...)
 	}
 	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Env = append(os.Environ(), n.Env...)
 	cmd.Stdout, cmd.Stderr = n.log, n.log
 	cmd.SysProcAttr = child.KillWithParent()
 	if err := cmd.Start(); err != nil {

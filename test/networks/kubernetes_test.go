@@ -99,10 +99,10 @@ func (k *kubernetes) call(method, path, body string, result any) error {
 	return json.Unmarshal(b, result)
 }
 
-// deploy installs or upgrades the release "mq".
+// deploy installs or upgrades the release "mq". Its clients need no credentials.
 func (k *kubernetes) deploy(flags ...string) error {
 	return k.machine.try(append([]string{cmp.Or(os.Getenv("HELM"), "helm"), "upgrade", "--install", "--reuse-values", "mq",
-		"../../deploy/helm/contrail"}, flags...)...)
+		"../../deploy/helm/contrail", "--set=access.mode=observe"}, flags...)...)
 }
 
 func (k *kubernetes) awaitRollout() {

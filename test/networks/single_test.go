@@ -20,7 +20,7 @@ func startContainer(t *testing.T, env ...string) (node *harness.Client, containe
 	container.run("ip route add default via 10.78.3.1")
 	edge.nat("prerouting", "iifname wan dnat ip to tcp dport map "+
 		"{29876: 10.78.3.2 . 9876, 29877: 10.78.3.2 . 9877, 30911: 10.78.3.2 . 10911, 28081: 10.78.3.2 . 8081}")
-	env = append(env, "CONTRAIL_DIR="+filepath.Join(t.TempDir(), "data"), "CONTRAIL_TRAIL_ENGINE=off", "PATH="+os.Getenv("PATH"),
+	env = append(env, "CONTRAIL_DIR="+filepath.Join(t.TempDir(), "data"), "CONTRAIL_TRAIL_ENGINE=off", "CONTRAIL_ACCESS_MODE=off", "PATH="+os.Getenv("PATH"),
 		"CONTRAIL_TRANSACTIONS_CHECK_INTERVAL=5s", "CONTRAIL_DEFINITIONS_FILE="+writeFile(t, "definitions.yaml", definitions))
 	node = harness.StartClient(t, slices.Concat(container.command("env", "-i"), env, []string{harness.Binary(t), "serve"})...)
 	container.run("curl -fsS --retry 60 --retry-delay 1 --retry-all-errors 127.0.0.1:8080/readyz")

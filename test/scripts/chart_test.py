@@ -147,6 +147,14 @@ class Chart(unittest.TestCase):
         self.assertEqual([config["access"]["mode"], config["trail"]["engine"], config["alerts"]["rules"]["node-down"]],
                          ["off", "off", {"off": True}])
 
+    def test_access_control_is_enforced_but_not_by_an_upgrade(self):
+        self.assertEqual(self.deploy("{}")[0]["access"]["mode"], "enforce")
+        self.deploy("access: {mode: observe}")
+        self.kubectl("label", "--overwrite", "--field-manager=helm", "secret", "mq-config", "app.kubernetes.io/version=0.7.0")
+        self.assertRejected("--set access.mode=observe", self.deploy, "{}")
+        self.helm("upgrade", "--force-conflicts", "--reuse-values", "mq", CHART)  # the label above has another owner
+        self.assertEqual(self.deploy("{}")[0]["access"]["mode"], "enforce")
+
     def test_pod_settings(self):
         _, pod = self.deploy("{serviceAccountName: s3, envFrom: [{secretRef: {name: s3}}], env: [{name: AWS_REGION, value: eu}],"
                              " extraVolumes: [{name: old, emptyDir: {}}], extraVolumeMounts: [{name: old, mountPath: /old}]}")
@@ -253,8 +261,8 @@ class Chart(unittest.TestCase):
             self.deploy(values)
             return self.objects()["ServiceMonitor", "mq"]["spec"]["endpoints"][0].get("basicAuth")
 
-        self.assertIsNone(credentials("serviceMonitor: {enabled: true}"))
-        for values, admin in ("access: {mode: enforce}", "admin"), ("config: {access: {mode: enforce, admin: root}}", "root"):
+        self.assertIsNone(credentials("{serviceMonitor: {enabled: true}, access: {mode: observe}}"))
+        for values, admin in ("nodes: 3", "admin"), ("config: {access: {mode: enforce, admin: root}}", "root"):
             auth = credentials("{serviceMonitor: {enabled: true}, %s}" % values)
             self.assertEqual([self.secret(**auth["username"]), self.secret(**auth["password"])], [admin, self.secret("mq-keys", "admin.secret")])
         self.assertEqual(credentials("{serviceMonitor: {enabled: true, basicAuthSecret: scraper}, access: {mode: enforce}}"),

@@ -67,6 +67,9 @@ client() { ip netns exec "node3-$$" "$program" "$@" --broker node1:10911; }
 client topic create orders > /dev/null
 client produce orders hello --key order-1 > /dev/null
 [ "$(client consume orders --from earliest --format '%b')" = hello ]
+for n in "${nodes[@]}"; do # as the Compose file's Prometheus does
+  ip netns exec "node3-$$" curl -fsS --noproxy '*' -o /dev/null -u "admin:$CONTRAIL_SECRET_KEY" "http://$n:8080/metrics"
+done
 ip -n "$hub" addr add "$PUBLIC_HOST/24" dev bridge
 ip -n "$hub" link set lo up
 cp -r "/etc/netns/node1-$$" "/etc/netns/$hub"

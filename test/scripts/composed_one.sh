@@ -60,6 +60,12 @@ send_from() {
   "${client[@]}" produce "from-$2" hello --name-server "$2:9876" > /dev/null
   [ "$("${client[@]}" consume "from-$2" --from earliest --format '%b' --name-server "$2:9876")" = hello ]
 }
+if ip netns exec "$sibling" "$program" topic create anonymous --broker contrail:10911 > /dev/null 2>&1; then
+  echo "another container has created a topic without credentials" >&2
+  exit 1
+fi
+CONTRAIL_SECRET_KEY=$(cat "$work/data/admin.secret")
+export CONTRAIL_ACCESS_KEY=admin CONTRAIL_SECRET_KEY
 send_from "$sibling" contrail
 send_from "$host" localhost
 echo "the node of deploy/compose/one.yaml serves the host and another container"

@@ -53,7 +53,7 @@ if "$helm" template mq deploy/helm/contrail --set existingSecret=keys --set node
   exit 1
 fi
 HELM=$helm test/scripts/ownnet.sh "$work/python/bin/python" test/scripts/chart_test.py
-if "$helm" template mq deploy/helm/contrail --set existingSecret=keys,external.enabled=true,external.host=mq.example.com > /dev/null 2>&1; then
+if "$helm" template mq deploy/helm/contrail --set existingSecret=keys,access.mode=observe,external.enabled=true,external.host=mq.example.com > /dev/null 2>&1; then
   echo "a chart with external access is rendered without access control" >&2
   exit 1
 fi
@@ -62,17 +62,18 @@ for file in one one-external cluster cluster-external; do
   files=(-f "deploy/compose/${file%-external}.yaml")
   [[ $file != *-external ]] || files+=(-f "deploy/compose/$file.yaml")
   "$compose" "${files[@]}" config --format json | sed "s|/var/lib/contrail|$work/data|; s|/run/secrets/admin|$work/keys/admin.secret|" > "$work/compose.json"
-  python3 - "$work" > "$work/said" <<'PY' || { cat "$work/said"; exit 1; }
+  python3 - "$work" "$file" > "$work/said" <<'PY' || { cat "$work/said"; exit 1; }
 import json, re, subprocess, sys
 c, node = json.load(open(sys.argv[1] + "/compose.json")), sys.argv[1] + "/node.yaml"
 with open(node, "w") as f:
     f.write(c["configs"]["node"]["content"])
 for s in c["services"].values():
     for p in s.get("ports", []): # only the external listener, which has access control, is open to other machines
-        assert p.get("host_ip") == "127.0.0.1" or ("secrets" in c and 9877 <= p["target"] <= 9880), p
+        assert p.get("host_ip") == "127.0.0.1" or (sys.argv[2].endswith("-external") and 9877 <= p["target"] <= 9880), p
     assert s["image"] == "contrail" or re.search(r":v?\d+\.\d+\.\d+$", s["image"]), s["image"]
     if s["image"] == "contrail":
-        subprocess.run(["bin/contrail", "config", "check", node], env=s.get("environment", {}), check=True)
+        said = subprocess.check_output(["bin/contrail", "config", "check", node], env=s.get("environment", {}), text=True)
+        assert "rejects unknown users" in said, said
 if "prometheus" in c["configs"]: # links lead to the port on which each node's console is published
     links = dict(re.findall(r'"(node\d):8080".*contrail_console: "(.*)"', c["configs"]["prometheus"]["content"]))
     assert links == {n: "http://localhost:" + s["ports"][0]["published"] for n, s in c["services"].items() if s["image"] == "contrail"}, links

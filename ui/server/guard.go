@@ -109,11 +109,10 @@ func tooLong(what string, n, limit int) *call.Problem {
 }
 
 // allowedHost reports whether the request's Host header is acceptable. IP addresses always are,
-// because DNS rebinding needs a name. Metrics and health checks accept any name, because scrapers
-// and probes use many.
+// because DNS rebinding needs a name. Health checks accept any name, because probes use many and
+// learn nothing.
 func (s *Server) allowedHost(r *http.Request) bool {
-	switch r.URL.Path {
-	case "/metrics", "/healthz", "/readyz":
+	if r.URL.Path == "/healthz" || r.URL.Path == "/readyz" {
 		return true
 	}
 	host := r.Host

@@ -213,7 +213,8 @@ func TestProblemsNameValueAndLimit(t *testing.T) {
 	served := newConsole(t, func(o *call.Options) {
 		o.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "up 1") })
 	})
-	if w := served.get(t, "/metrics", "Host", "contrail:8080"); w.Code != 200 || w.Body.String() != "up 1" {
+	wantProblem(t, served.get(t, "/metrics", "Host", "contrail:8080"), 421, "contrail:8080")
+	if w := served.get(t, "/metrics", "Host", "10.0.0.1:8080"); w.Code != 200 || w.Body.String() != "up 1" {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	c.trail.err = errors.New("the store is unreachable")

@@ -79,6 +79,7 @@ func withOutcome(keys []convertedKey, outcome string) []convertedKey {
 
 func convertKeys(f *brokerconf.File) (all []convertedKey) {
 	c := config.Default()
+	c.Access.Mode = "off" // see formatKeys
 	for _, p := range f.Properties {
 		key, _ := brokerconf.Lookup(p.Name)
 		k := convertedKey{Key: p.Name, Line: p.Line, Outcome: keyNoEquivalent, Setting: key.Setting, Note: key.Note}
@@ -137,6 +138,9 @@ func formatKeys(keys []convertedKey) string {
 		if s.outcome == keyConverted {
 			fmt.Fprintf(&b, "# %s\n", s.heading)
 			writeSettings(&b, section)
+			if !slices.ContainsFunc(section, func(k convertedKey) bool { return k.Setting == "access.mode" }) {
+				b.WriteString("access.mode: off # as in RocketMQ, anyone who can connect may do anything; see docs/access.md\n")
+			}
 		} else if len(section) > 0 {
 			fmt.Fprintf(&b, "\n# %s\n", s.heading)
 			writeComments(&b, section)

@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/starts"
 	"github.com/contrailmq/contrail/cmd/contrail/manifests"
 )
 
@@ -61,6 +62,9 @@ func checkConfig(out io.Writer, flags *cli.NodeFlags, all bool) error {
 	}
 	settings, name := config.Settings(c, config.Default()), cmp.Or(flags.File, "these settings")
 	c.ApplyNodeEntry()
+	if err := starts.Confine(&c); err != nil {
+		return err
+	}
 	foreign := c.ProbeHosts()
 	if foreign != nil && c.Replication.On() { // not an error: the files of all nodes are often checked on one machine
 		fmt.Fprintf(out, "This file is for another machine:\n%v\n\n", foreign)
@@ -109,7 +113,7 @@ func printSettings(out io.Writer, c *config.Config, settings []config.Setting, a
 // is not a file.
 func checkFiles(c *config.Config) error {
 	err := c.Replication.LoadKeys()
-	if c.Access.Mode != "off" && c.Access.SecretFile != "" {
+	if c.Access.On() && c.Access.SecretFile != "" {
 		secret, refused := config.ReadSecret(c.Access.SecretFile)
 		if refused == nil {
 			refused = access.CheckSecret(secret)
@@ -165,6 +169,8 @@ func describeNode(c *config.Config) (lines []string, err error) {
 		say("serves the console on %s", c.Console.Listen)
 	}
 	switch c.Access.Mode {
+	case "":
+		say("serves only this machine, whose clients may do anything (access.mode)")
 	case "off":
 		say("allows any client that can connect to do anything (access.mode)")
 	case "observe":

@@ -60,7 +60,7 @@ restore:
 
 # Access control: off, observe or enforce. `observe` only reports the requests that `enforce` would reject. See docs/access.md.
 access:
-  mode: observe
+  mode: enforce
 # The name of a Secret with the keys cluster.key and admin.secret. If empty, the first install generates one, which survives an uninstall.
 # It is required if the chart is rendered without access to the cluster, as with `helm template` or Argo CD.
 existingSecret: ""
@@ -72,7 +72,7 @@ tlsSecret: ""
 tls:
   # HTTPS for the console. With enforcing, set serviceMonitor.tlsConfig too.
   console: disabled
-  # Mutual TLS between nodes. The Secret also needs ca.crt.
+  # Mutual TLS between nodes, instead of the encryption with the cluster key. The Secret also needs ca.crt.
   replication: disabled
   # Verify the other nodes' broker and gRPC ports with ca.crt. Enable this only after all pods use tlsSecret.
   verifyNodes: false

@@ -9,12 +9,15 @@ import (
 
 // Access configures access control.
 type Access struct {
-	Mode       string `yaml:"mode"`       // off, observe (only report violations) or enforce
+	Mode       string `yaml:"mode"`       // off, observe (only report violations) or enforce; see Confine for ""
 	Admin      string `yaml:"admin"`      // name of the super user that is created at the first start
 	SecretFile string `yaml:"secretFile"` // holds Admin's secret; a single node generates one by default
 }
 
-var AccessModes = map[string]access.Mode{"off": access.Off, "observe": access.Observe, "enforce": access.Enforce}
+var AccessModes = map[string]access.Mode{"": access.Off, "off": access.Off, "observe": access.Observe, "enforce": access.Enforce}
+
+// On reports whether requests are checked.
+func (a *Access) On() bool { return AccessModes[a.Mode] != access.Off }
 
 func (c *Config) checkAccess() error {
 	a := &c.Access

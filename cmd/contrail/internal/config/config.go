@@ -41,7 +41,7 @@ type Config struct {
 	NameServer struct {
 		Listen    string   `yaml:"listen"`
 		Addresses []string `yaml:"addresses"` // other name servers that the broker registers with
-		// AcceptBrokers lets brokers in other processes register. It defaults to true in a cluster and if this
+		// AcceptBrokers lets brokers in other processes register. It defaults to true only if this
 		// process runs no broker. A cluster's own brokers can always register.
 		AcceptBrokers *bool `yaml:"acceptBrokers"`
 	} `yaml:"nameServer"`
@@ -149,7 +149,7 @@ func Default() Config {
 		Duration(12*time.Hour), Duration(20*time.Second), 32
 	c.GRPC.TLS, c.Remoting.TLS, c.Remoting.VIP = tlsPermissive, tlsPermissive, true
 	c.Console.TLS, c.Replication.TLS.Mode = tlsPermissive, tlsPermissive
-	c.Access.Mode, c.Access.Admin = "off", "admin"
+	c.Access.Admin = "admin"
 	c.Console.Actions, c.Console.LocalMetrics, c.Console.OIDC = true, true, defaultOIDC()
 	c.Console.MetricsTopics, c.Console.MetricsGroups = 2000, 1000
 	c.Log.SegmentBytes, c.Log.Ack, c.Log.KeepFor = 128<<20, "fdatasync", Duration(72*time.Hour)
@@ -245,7 +245,7 @@ func (c *Config) Check() error {
 			return fmt.Errorf("invalid %s %q: use only letters, digits, - and _", name, v)
 		}
 	}
-	return errors.Join(c.checkListeners(), c.checkTrail())
+	return cmp.Or(errors.Join(c.checkListeners(), c.checkTrail()), c.checkExposure())
 }
 
 func (c *Config) checkKeep() error {
@@ -341,6 +341,9 @@ func (c *Config) listening() (netip.AddrPort, error) {
 	}
 	if ip, err := netip.ParseAddr(host); err != nil || ip.IsUnspecified() {
 		host = OwnIP().String()
+		if hostport.IsLoopback(c.Remoting.Listen) {
+			host = "127.0.0.1"
+		}
 	}
 	ap, err := netip.ParseAddrPort(net.JoinHostPort(host, port))
 	if err != nil {

@@ -99,6 +99,7 @@ func checkComposeVariables(t *testing.T, text string) {
 		environ = append(environ, name+"="+value)
 	}
 	c := Default()
+	c.Access.Mode = "off" // as in the node.yaml of the step before
 	if err := c.Override(environ); err != nil || c.Check() != nil || len(environ) == 0 || len(c.Variables()) != len(environ) {
 		t.Errorf("%q: got %v and %v, and the variables %q", environ, err, c.Check(), c.Variables())
 	}

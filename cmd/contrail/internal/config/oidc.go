@@ -111,7 +111,7 @@ func (c *Config) checkOIDC() error {
 		return fmt.Errorf("invalid console.oidc.issuer %q: must be an https URL, or an http URL on this machine", o.Issuer)
 	case AccessModes[c.Access.Mode] != access.Enforce:
 		return fmt.Errorf("console.oidc needs access.mode enforce, not %s: the console otherwise requires no sign-in",
-			c.Access.Mode)
+			cmp.Or(c.Access.Mode, "off"))
 	case o.ClientID == "" || o.UserClaim == "" || o.GroupsClaim == "":
 		return errors.New("console.oidc needs a clientID, a userClaim and a groupsClaim")
 	case len(o.Groups) == 0:

@@ -40,7 +40,7 @@ func TestCheckRejectsWhatANodeCannotStartWith(t *testing.T) {
 		"trail.engine: clickhouse://h:1/a-b":                                 `database "a-b"`,
 		"trail.engine: clickhouse://u:a@b/c@h":                               "%2F",
 		twoNodes:                                                             "no cluster key",
-		"roles: [namesrv]\nconsole.listen: 80":                               "", // unused
+		"roles: [namesrv]\naccess.mode: off\nconsole.listen: 80":             "", // unused
 		"trail.engine: clickhouse://h:1/db?cluster=eu-west.1":                "",
 	} {
 		c := load(t, text)
@@ -52,12 +52,12 @@ func TestCheckRejectsWhatANodeCannotStartWith(t *testing.T) {
 
 func TestMisreadSettingsWarnButStart(t *testing.T) {
 	for text, want := range map[string]string{
-		"\naccess.mode:":           "line 2: access.mode has no value, so the default (off) applies",
-		"log:\n  keepFor: # 7d":    "log.keepFor has no value",
-		"dir: $HOME/data":          `dir: "$HOME/data" is used literally`,
-		"console.listen: ''":       "has no port",
-		"nameServer.addresses: ns": "nameServer.addresses",
-		"log:\ngrpc.advertise:":    "", // blank is the default
+		"\naccess.mode:":                       "line 2: access.mode has no value, so the node serves only this machine",
+		"log:\n  keepFor: # 7d":                "log.keepFor has no value",
+		"dir: $HOME/data":                      `dir: "$HOME/data" is used literally`,
+		"access.mode: off\nconsole.listen: ''": "has no port",
+		"nameServer.addresses: ns":             "nameServer.addresses",
+		"log:\ngrpc.advertise:":                "", // blank is the default
 	} {
 		c := load(t, text)
 		got := strings.Join(c.Warnings(), "\n")

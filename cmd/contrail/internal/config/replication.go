@@ -13,7 +13,7 @@ import (
 // Replication lists the nodes of a cluster. It is the same on every node, except for ID and TLS.
 type Replication struct {
 	ID uint64 `yaml:"id"` // this node
-	// Key authenticates nodes to each other. It may be empty only on loopback.
+	// Key authenticates nodes to each other, and encrypts their traffic. It may be empty only on loopback.
 	Key     string `yaml:"key"`
 	KeyFile string `yaml:"keyFile"` // alternative to Key
 	// SecondaryKey is accepted in addition to Key while the key is rotated.
@@ -185,10 +185,6 @@ func (c *Config) ApplyNodeEntry() {
 	c.Node = r.NodeName(r.ID)
 	c.Trail.Node = c.TrailNode()
 	c.NameServer.Listen = hostport.Listen(n.NameServer)
-	if c.NameServer.AcceptBrokers == nil {
-		accept := true
-		c.NameServer.AcceptBrokers = &accept
-	}
 	for _, other := range r.Nodes {
 		if other.ID != r.ID {
 			c.NameServer.Addresses = append(c.NameServer.Addresses, other.NameServer)

@@ -28,7 +28,7 @@ func (c *Config) checkTestSettings() error {
 		return errors.New("timers.speedup delivers messages early, so it is only for a single node in tests")
 	case c.Log.CreateOnLookup && !standsAlone:
 		return errors.New("log.createOnLookup is only for a single node that has the roles namesrv and broker")
-	case c.Log.CreateOnLookup && c.Access.Mode != "off":
+	case c.Log.CreateOnLookup && c.Access.On():
 		return errors.New("log.createOnLookup lets every client create topics, so it requires access.mode: off")
 	}
 	return nil

@@ -19,7 +19,7 @@ const (
 	TLSDisabled   = "disabled"
 )
 
-// ReplicationTLS configures mutual TLS on the replication port. Without a certificate, the port uses plaintext.
+// ReplicationTLS configures TLS between nodes. Without a certificate, they use the identity that the cluster key gives them.
 type ReplicationTLS struct {
 	Mode string `yaml:"mode"` // permissive, enforcing or disabled
 	Cert string `yaml:"cert"`
@@ -112,8 +112,6 @@ func (c *Config) checkTLSCombinations() error {
 			c.GRPC.CA)
 	case c.Console.TLS == TLSEnforcing && c.Console.Cert == "":
 		return errors.New("console.tls is enforcing, which requires console.cert and console.key")
-	case r.Mode == TLSEnforcing && r.Cert == "":
-		return errors.New("replication.tls.mode is enforcing, which requires replication.tls.cert, key and ca")
 	case (r.Cert == "") != (r.CA == ""):
 		return fmt.Errorf("replication.tls.cert (%q) and replication.tls.ca (%q) must be set together", r.Cert, r.CA)
 	case r.Cert != "" && !c.Replication.On():

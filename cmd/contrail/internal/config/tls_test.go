@@ -27,7 +27,7 @@ func TestTLSSettings(t *testing.T) {
 		"grpc: {PAIR, ca: ROOT}\nremoting.advertise: mq.example:10911": "[mq.example]",
 		"grpc: {PAIR, ca: ROOT}\nreplication: {NODES}":                 "",
 		"replication: {NODES, tls: {PAIR, ca: ROOT, mode: enforcing}}": "",
-		"replication: {NODES, tls: {mode: enforcing}}":                 "requires replication.tls.cert",
+		"replication: {NODES, tls: {mode: enforcing}}":                 "",
 		"replication: {NODES, tls: {PAIR}}":                            "replication.tls.ca",
 		"replication: {NODES, tls: {PAIR, ca: /none}}":                 "replication.tls.ca: open /none",
 		"replication: {tls: {PAIR, ca: ROOT}}":                         "requires replication.nodes",

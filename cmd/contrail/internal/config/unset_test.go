@@ -87,7 +87,11 @@ func TestPrintedDefaultsCanBeTypedBackIn(t *testing.T) {
 		}
 		for _, input := range [][]string{{name + ": " + value}, {"", Variable(name) + "=" + value}, {"", name + "=" + value}} {
 			c, err := overridden(t, input[0], input[1:]...)
-			if err = cmp.Or(err, c.Check()); err != nil || meaning(c) != meaning(Default()) || len(c.Warnings()) > 0 {
+			want := Default()
+			if strings.HasPrefix(value, ":") { // all interfaces are the default only with a mode
+				c.Access.Mode, want.Access.Mode = "enforce", "enforce"
+			}
+			if err = cmp.Or(err, c.Check()); err != nil || meaning(c) != meaning(want) || len(c.Warnings()) > 0 {
 				t.Errorf("%q is not the default: %v %v %v", input, err, Differences(c, Default()), c.Warnings())
 			}
 		}

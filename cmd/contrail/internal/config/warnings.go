@@ -19,6 +19,9 @@ func (c *Config) Warnings() (all []string) {
 				line, s.Name, s.Default))
 		}
 	}
+	if line, ok := c.blank["access.mode"]; ok {
+		all = append(all, fmt.Sprintf("line %d: access.mode has no value, so the node serves only this machine; set it or remove the line", line))
+	}
 	if c.unread != nil {
 		all = append(all, "the end of the file is ignored: "+c.unread.Error())
 	}

@@ -8,10 +8,9 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-func TestClusterThatAcceptsNoBrokersStillRegistersItsOwn(t *testing.T) {
+func TestClusterRegistersOnlyItsOwnBrokers(t *testing.T) {
 	confs := clusterConfigs(t)
 	for _, c := range confs {
-		c.NameServer.AcceptBrokers = new(false)
 		runNode(t, c)
 	}
 	nodes := confs[0].Replication.Nodes

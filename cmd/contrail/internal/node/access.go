@@ -72,5 +72,5 @@ func (n *node) newUsers(g *access.Guard) *meta.Users {
 }
 
 func (n *node) consoleUsers() *backend.Users {
-	return &backend.Users{Users: n.users, Cluster: n.conf.Cluster, Mode: n.conf.Access.Mode}
+	return &backend.Users{Users: n.users, Cluster: n.conf.Cluster, Mode: cmp.Or(n.conf.Access.Mode, "off")}
 }

@@ -7,9 +7,9 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/hostport"
 	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/cluster/member"
@@ -185,7 +185,7 @@ func (n *node) startRemoting(b *groups.Replica) error {
 		Recall: group.LoadSaved(b.Dir), Guard: n.guard,
 		Users: n.remotingUsers(), Signals: n.diagnosis.ServeFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.hosts.Has,
-		Peers: n.peerTLS(), Retention: n.retentionChanges.Serve, RetentionLoss: n.retentionChanges.LossHandler(b),
+		Peers: n.peerTLS(n.conf.Remoting.TLS), Retention: n.retentionChanges.Serve, RetentionLoss: n.retentionChanges.LossHandler(b),
 		Audit: n.remotingAudit(),
 		Deleted: func(kind string, names []string, by string) {
 			backend.ForgetDeleted(&n.groups, &n.objects, kind, names, by)
@@ -208,7 +208,7 @@ func (n *node) startRemoting(b *groups.Replica) error {
 	n.groups.SaveClients(b)
 	n.log.Info("broker listening", "broker", b.Name, "address", srv.Addr(), "clientsDial", b.Advertised,
 		"ack", n.conf.Log.Ack)
-	if !n.guard.Enforces() && !strings.HasPrefix(b.Listen, "127.") {
+	if !n.guard.Enforces() && !hostport.IsLoopback(b.Listen) {
 		n.log.Warn("any client that can reach the broker port can send and consume (access.mode)", "address", b.Listen,
 			"mode", n.conf.Access.Mode)
 	}
@@ -252,7 +252,11 @@ func (n *node) nameServers() (servers []registrar.NameServer) {
 		servers = append(servers, registrar.Local{Server: n.names})
 	}
 	for _, a := range n.conf.NameServer.Addresses {
-		servers = append(servers, registrar.NewRemote(admin.BrokerAt(a, 0)))
+		client := admin.BrokerAt(a, 0)
+		if !slices.ContainsFunc(n.conf.Replication.Nodes, func(p config.ReplicationNode) bool { return p.NameServer == a }) {
+			client.TLS = n.clientTLS(n.conf.Remoting.TLS) // it does not have the cluster key
+		}
+		servers = append(servers, registrar.NewRemote(client))
 	}
 	return servers
 }

@@ -27,8 +27,12 @@ func (n *node) startGRPC() error {
 	if n.conf.Replication.On() {
 		front = n.conf.GRPC.Advertise
 	}
+	secured := n.clientPortTLS(n.conf.GRPC.TLS, "h2")
+	if secured != nil { // the nodes forward calls with TLS exactly if they offer it to clients
+		secured = n.nodeTLS.Server(secured, "h2")
+	}
 	s, err := grpcapi.Start(grpcapi.Options{
-		Listen: listen, TLS: n.clientPortTLS(n.conf.GRPC.TLS, "h2"), PeerTLS: n.verifiedPeerTLS(),
+		Listen: listen, TLS: secured, PeerTLS: n.peerTLS(n.conf.GRPC.TLS),
 		Key: keys.Primary, SecondaryKey: keys.Secondary, Members: n.groups.GRPCMembers, MissingRoutes: n.missingRoutes,
 		MaxDelay: time.Duration(n.conf.Timers.MaxDelay), MaxRetryDelay: time.Duration(n.conf.Timers.MaxRetryDelay),
 		Reflection: n.conf.GRPC.Reflection, Log: n.log, Meters: otel.GetMeterProvider(), Own: advertise,

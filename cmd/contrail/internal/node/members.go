@@ -50,6 +50,7 @@ func (n *node) startMembers(ctx context.Context) error {
 	}
 	n.stops.AddCloser(n.groups.Net.Close)
 	n.identity = ident
+	n.network.Store(n.groups.Net)
 	if err := n.groups.Topo.Load(n.conf.Dir); errors.Is(err, statefile.ErrDamaged) {
 		n.log.Warn("cannot read the saved topology; fetching it from the cluster", "err", err)
 	} else if err != nil {
@@ -105,6 +106,9 @@ func (n *node) checkMetaGroup() error {
 }
 
 func (n *node) newMember(name, addr string) (*groups.Replica, error) {
+	if n.conf.Access.Mode == "" && !hostport.IsLoopback(hostport.Listen(addr)) { // an added group's address is in no file
+		return nil, n.conf.NeedsMode(fmt.Sprintf("broker group %s (%s) is open to other machines", name, addr))
+	}
 	store, err := hostport.AddrPort(addr, config.OwnIP())
 	if err != nil {
 		return nil, fmt.Errorf("broker group %s: this node's address: %w", name, err)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/source"
 	"github.com/contrailmq/contrail/broker/base/memory"
+	"github.com/contrailmq/contrail/broker/base/nodetls"
 	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/broker/base/stops"
 	"github.com/contrailmq/contrail/broker/cluster/controls"
@@ -69,18 +70,20 @@ type node struct {
 	hadLog    bool // whether any broker group already had a log when the node started
 
 	// Security.
-	keys  keyring.Ring
-	certs certs.Set
-	tls   *tls.Config   // for the remoting ports; nil if TLS is disabled
-	guard *access.Guard // nil if access control is off
-	users *meta.Users   // nil without a guard
-	audit *meta.Audit   // nil without the broker role
+	keys    keyring.Ring
+	certs   certs.Set
+	nodeTLS *nodetls.Identity // nil on a single node
+	tls     *tls.Config       // for the remoting ports; nil if they accept no TLS
+	guard   *access.Guard     // nil if access control is off
+	users   *meta.Users       // nil without a guard
+	audit   *meta.Audit       // nil without the broker role
 
 	// The cluster.
 	groups           groups.Set
 	view             *view.Broker
 	hosts            *groups.Hosts
-	identity         *identity.Identity // nil on a single node
+	identity         *identity.Identity             // nil on a single node
+	network          atomic.Pointer[groups.Network] // groups.Net, for goroutines that start before it is set
 	reports          reports.Exchange
 	member           *member.Member
 	backups          reports.Backups
@@ -153,7 +156,7 @@ func newNode(c config.Config, log *slog.Logger) *node {
 
 // start starts the parts that the node's roles need.
 func (n *node) start(ctx context.Context) error {
-	if n.conf.Is(config.RoleBroker) && n.conf.Replication.On() {
+	if n.conf.Replication.On() {
 		if err := n.conf.Replication.LoadKeys(); err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/starts"
 )
 
 // shutdownTimeout is how long shutdown waits for requests in flight.
@@ -39,6 +40,9 @@ type Host struct {
 func ServeIn(ctx context.Context, c config.Config, host Host) error { return serve(ctx, c, nil, host) }
 
 func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, host Host) error {
+	if err := starts.Confine(&c); err != nil {
+		return err
+	}
 	log := c.Logging.Logger(os.Stderr)
 	slog.SetDefault(log)                   // for packages without a logger of their own
 	slog.SetLogLoggerLevel(slog.LevelWarn) // net/http reports its errors through package log
@@ -56,6 +60,9 @@ func serve(ctx context.Context, c config.Config, signals <-chan os.Signal, host 
 	}
 	if used := c.Variables(); len(used) > 0 {
 		log.Info("using settings from the environment", "variables", used)
+	}
+	if c.Access.Mode == "" {
+		log.Info("serving only this machine; set access.mode to serve others (docs/access.md)")
 	}
 	var first sync.Once
 	for {

@@ -6,14 +6,17 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/base/nodetls"
 	"github.com/contrailmq/contrail/broker/base/sniff"
 	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/external"
 	"github.com/contrailmq/contrail/broker/protocol/wrongport"
+	"github.com/contrailmq/contrail/broker/replica/transport"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
@@ -24,8 +27,17 @@ func (n *node) startTLS() error {
 		return err
 	}
 	n.stops.AddFunc(n.certs.Watch(n.hangups))
-	n.tls = n.clientPortTLS(n.conf.Remoting.TLS)
-	admin.CurrentIdentity.Store(&admin.Identity{As: n.ownIdentity(), TLS: n.peerTLS()})
+	if r := &n.conf.Replication; r.On() {
+		keys, err := r.Keys()
+		if err != nil {
+			return err
+		}
+		if n.nodeTLS, err = nodetls.New(keys.Primary, keys.Secondary); err != nil {
+			return err
+		}
+	}
+	n.tls = n.nodeTLS.Server(n.clientPortTLS(n.conf.Remoting.TLS))
+	admin.CurrentIdentity.Store(&admin.Identity{As: n.ownIdentity(), TLS: n.peerTLS(n.conf.Remoting.TLS)})
 	return nil
 }
 
@@ -37,60 +49,81 @@ func (n *node) clientPortTLS(mode string, protocols ...string) *tls.Config {
 	return n.certs.ByUse[inspect.UseClients].ServerConfig(protocols...)
 }
 
-// verifiedPeerTLS returns a configuration that verifies the client ports of other nodes, or nil without grpc.ca.
-func (n *node) verifiedPeerTLS() *tls.Config {
-	if n.conf.GRPC.CA == "" {
-		return nil
+// peerTLS returns the TLS configuration for dialing other nodes' client ports, which have the given mode, or nil for
+// plaintext.
+func (n *node) peerTLS(mode string) *tls.Config {
+	hasOwnCA := n.conf.GRPC.CA != "" && mode != config.TLSDisabled
+	if n.nodeTLS == nil || hasOwnCA || n.conf.Replication.TLS.Mode == config.TLSDisabled {
+		return n.clientTLS(mode)
 	}
-	return n.certs.ByUse[inspect.UseClients].PeerConfig()
+	return n.nodeTLS.Client(n.hasEarlierPeer)
 }
 
-// peerTLS returns the TLS configuration for dialing other nodes' brokers and name servers, or nil for plaintext.
-func (n *node) peerTLS() *tls.Config {
-	switch verified := n.verifiedPeerTLS(); {
-	case n.conf.Remoting.TLS == config.TLSDisabled:
+// hasEarlierPeer reports whether a node is connected whose client ports cannot prove the cluster key. Only a holder of the
+// key can make that true, and it ends with a rolling upgrade.
+func (n *node) hasEarlierPeer() bool {
+	network := n.network.Load()
+	return network != nil && slices.ContainsFunc(network.Peers(), func(p transport.PeerStatus) bool { return p.Earlier })
+}
+
+// clientTLS is like peerTLS, but does not use the cluster key.
+func (n *node) clientTLS(mode string) *tls.Config {
+	switch {
+	case mode == config.TLSDisabled:
 		return nil
-	case verified != nil:
-		return verified
-	case n.conf.Remoting.TLS == config.TLSEnforcing:
+	case n.conf.GRPC.CA != "":
+		return n.certs.ByUse[inspect.UseClients].PeerConfig()
+	case mode == config.TLSEnforcing:
 		return admin.InsecureTLSConfig()
 	}
 	return nil
 }
 
-// replicationTLS returns the configuration for mutual TLS on the replication port, or nil for plaintext.
+// replicationTLS returns the configuration for both ends of a connection to the replication port, or nil for plaintext.
 func (n *node) replicationTLS() *tls.Config {
-	if s := n.certs.ByUse[inspect.UseReplication]; s != nil {
-		return s.PeerConfig()
+	switch configured, mode := n.certs.ByUse[inspect.UseReplication], n.conf.Replication.TLS.Mode; {
+	case mode == config.TLSDisabled:
+		return nil
+	case configured == nil:
+		return n.nodeTLS.BothWays(nil)
+	case mode == config.TLSEnforcing:
+		return configured.PeerConfig()
+	default:
+		return n.nodeTLS.BothWays(configured.PeerConfig())
 	}
-	return nil
 }
 
-// listenConsole opens the console's port and returns its preferred URL scheme. With a certificate, the port accepts both
-// TLS and plaintext even if HTTPS is enforced, because health checks and redirects use plaintext.
+// listenConsole opens the console's port and returns its preferred URL scheme. The port accepts plaintext even if HTTPS
+// is enforced, because health checks and redirects use it. Without a configured certificate, it presents a generated one,
+// so that commands can encrypt their secrets.
 func (n *node) listenConsole() (l net.Listener, scheme string, err error) {
-	l, err = net.Listen("tcp", n.conf.Console.Listen)
-	if err != nil {
-		return nil, "", err
-	}
 	o, scheme := sniff.Options{Warnings: limitlog.New(n.log, "console: ")}, "http"
 	if proxies, _ := n.conf.External.Proxies(); len(proxies) > 0 { // validated by Config.Check
 		o.Preamble = func(c *sniff.Conn) error { return external.SkipProxyHeader(c, proxies) }
 	}
 	if s := n.certs.ByUse[inspect.UseConsole]; s != nil {
 		o.TLS, scheme = s.ServerConfig("http/1.1"), "https"
+	} else if n.conf.Console.TLS != config.TLSDisabled {
+		generated, err := certs.Generate(inspect.UseConsole, "")
+		if err != nil {
+			return nil, "", err
+		}
+		o.TLS = generated.ServerConfig("http/1.1")
 	}
 	o.Check = func(c *sniff.Conn, startsTLS bool) error {
 		if n.guide.Answer(c, wrongport.Console) {
 			return sniff.ErrSilent
 		}
-		if startsTLS && o.TLS == nil {
+		if startsTLS && (o.TLS == nil || scheme == "http" && !slices.Contains(c.OfferedProtocols(), "http/1.1")) {
 			// HTTPS clients recognize a plaintext response, and report it as such.
 			_, _ = io.WriteString(c, "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")
 			return fmt.Errorf("the peer started a TLS handshake, but the console has no certificate (if it is a remoting client: %s)",
 				n.guide.Directions(wrongport.Console, wrongport.NameServer))
 		}
 		return nil
+	}
+	if l, err = net.Listen("tcp", n.conf.Console.Listen); err != nil {
+		return nil, "", err
 	}
 	return sniff.Listen(socket.Reserving(l, socket.Operators, nil), o), scheme, nil
 }

@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/base/hostport"
 	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/storage/journal"
@@ -66,6 +68,32 @@ func Record(set *groups.Set, c config.Config, version string) {
 func MayHaveRunWith(dir, metaGroup string) bool {
 	before, err := readStarted(filepath.Join(dir, startedFile))
 	return err == nil && (before.MetaGroup == metaGroup || before.MetaGroup == "")
+}
+
+// Confine is like c.Confine, but fails if the node's last start had one of those ports open to other machines, whose clients
+// it would now lose.
+func Confine(c *config.Config) error {
+	changed := c.Confine()
+	if len(changed) == 0 || !c.Is(config.RoleBroker) {
+		return nil
+	}
+	before, err := readStarted(filepath.Join(c.Dir, startedFile))
+	if err != nil && !ranFirstRelease(c) {
+		return nil
+	}
+	for _, setting := range changed {
+		// A default is not recorded, and means all interfaces.
+		if addr := before.Settings[setting]; addr != "none" && !hostport.IsLoopback(addr) {
+			return c.NeedsMode(fmt.Sprintf("%s was open to other machines when %s was last used", setting, c.Dir))
+		}
+	}
+	return nil
+}
+
+// ranFirstRelease recognizes the data of 0.1.0, which does not record its starts, by a file that current releases do not write.
+func ranFirstRelease(c *config.Config) bool {
+	_, err := os.Stat(filepath.Join(c.Dir, c.Broker, "clients.json"))
+	return err == nil
 }
 
 func readStarted(name string) (s lastStart, err error) {

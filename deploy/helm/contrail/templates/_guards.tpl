@@ -29,6 +29,23 @@
 {{- end -}}
 {{- end }}
 
+{{/*
+Fails if an upgrade from a chart up to 0.7.0, whose default was observe, would start to enforce access control. A template cannot
+tell whether the user has asked for that, and clients without credentials would be rejected.
+*/}}
+{{- define "contrail.checkAccess" -}}
+{{- with lookup "v1" "Secret" .Release.Namespace (printf "%s-config" (include "contrail.name" .)) -}}
+{{- $version := dig "metadata" "labels" "app.kubernetes.io/version" "" . -}}
+{{- $old := index .data "node.yaml" | b64dec | fromYaml -}}
+{{- $oldMode := get $old "access.mode" | default $old.access.mode | toString -}}
+{{- $enforces := eq (include "contrail.config" $ | fromYaml).access.mode "enforce" -}}
+{{- $observedByDefault := not (regexMatch `^(0\.([89]|[1-9][0-9])|[1-9][0-9]*)\.` $version) -}}
+{{- if and $observedByDefault $enforces (ne $oldMode "enforce") -}}
+{{- fail (printf "this chart enforces access control by default, but the release has access.mode: %s, so clients without credentials would be rejected. Nothing was changed. Add `--set access.mode=%[1]s`, and enforce in a later upgrade (docs/access.md)" $oldMode) -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
 {{/* A hash of the values that a rollback must not change. Revisions compare it, so its inputs must stay the same in later charts. */}}
 {{- define "contrail.layout" -}}
 {{- $retired := .Values.retiredIds | default list | sortAlpha -}}

@@ -1,6 +1,7 @@
 {{- include "contrail.checkStorage" . -}}
 {{- include "contrail.checkSettings" (dict "known" (regexFindAll `\S+` (.Files.Get "settings.txt") -1) "prefix" "" "section" .Values.config) -}}
 {{- include "contrail.checkPods" . -}}
+{{- include "contrail.checkAccess" . -}}
 {{- $update := include "contrail.update" . | fromYaml -}}
 {{- $zones := .Values.zoneSpread | default "preferred" -}}
 {{- $user := .Values.runAsUser | default 10001 -}}
