@@ -198,7 +198,7 @@ var scenarios = []scenario{
 	{id: "messages-missing", at: "2m", labels: ofN1(), summary: "n1 cannot read some long-kept messages or dead letters",
 		series: []string{`contrail_log_messages_missing{cluster="c",node_id="n1"} 1x5`,
 			`contrail_log_messages_missing{cluster="c",node_id="n2"} 1 0x4`}},
-	{id: "deleted-early", at: "1m", labels: ofN1(), summary: "n1 deleted messages early because log.keepBytes was reached",
+	{id: "deleted-early", at: "1m", labels: ofN1(), summary: "n1 deleted messages early for lack of space",
 		series: []string{`contrail_log_deleted_early{cluster="c",node_id="n1"} 1x5`,
 			`contrail_log_deleted_early{cluster="c",node_id="n2"} 0x5`}},
 	{id: "clock-jumped", at: "1m", labels: ofN1(),

@@ -118,7 +118,7 @@ var (
 	Unfit = &Measure{Where: ofNode, YesNo: true, Query: `max BY (contrail_unfit)`}
 	// MessagesMissing is 1 if a node cannot read some messages that outlived their segment.
 	MessagesMissing = &Measure{Where: ofNode, YesNo: true, Query: `max BY (contrail_log_messages_missing)`}
-	// DeletedEarly is 1 if the size limit has recently deleted messages before their time.
+	// DeletedEarly is 1 if messages have recently been deleted before their time, for lack of space.
 	DeletedEarly = &Measure{Where: ofNode, YesNo: true, Query: `max BY (contrail_log_deleted_early)`}
 	// Leaderless is 1 if a broker group has no leader.
 	Leaderless = &Measure{Where: ofBrokerGroup, YesNo: true, Query: `1 - max BY (contrail_broker_group_has_leader)`}

@@ -96,7 +96,7 @@ var nodes = []Rule{
 	{
 		ID: "deleted-early", Alert: "ContrailDeletedEarly", Severity: Major,
 		Value:   DeletedEarly,
-		Summary: `{{ $labels.node_id }} deleted messages early because log.keepBytes was reached`,
+		Summary: `{{ $labels.node_id }} deleted messages early for lack of space`,
 		Page:    "/",
 	},
 	{

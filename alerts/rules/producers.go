@@ -6,7 +6,7 @@ var deferred = []Rule{
 		ID: "half-message-old", Alert: "ContrailHalfMessageOld",
 		Unit:     UnitSeconds,
 		Severity: Major, Hold: minute,
-		Threshold: 180, // by default, a transaction is discarded after 7.5 minutes
+		Threshold: 180, // by default, a producer that cannot decide uses up the checks in 7.5 minutes
 		Value:     HalfMessageAge,
 		Summary:   `The oldest half message has waited {{ $value | humanizeDuration }} for its producer's decision (threshold LIMIT)`,
 		Page:      "/transactions",

@@ -27,7 +27,7 @@ func (a *Source) Snapshot(_ context.Context, uses func(string) bool) (*engine.Sn
 		}
 	}
 	a.addPolicyData(s, uses)
-	s.Halves = a.View.InspectTransactions("", engine.MaxExamples)
+	s.Halves = a.View.InspectTransactions(inspect.TransactionQuery{Limit: engine.MaxExamples})
 	var err error
 	s.Scheduled, err = a.View.InspectScheduled(engine.MaxExamples)
 	if err != nil {

@@ -40,6 +40,7 @@ func (s *Inspect) describe(name string) (g inspect.Group, config catalog.Group, 
 	}
 	g.Name, g.System, g.RetryMaxTimes, g.ConsumeEnable = name, IsSystemGroup(name), config.RetryMaxTimes,
 		config.ConsumeEnable
+	g.RetriesWithoutLimit = config.RetriesWithoutLimit()
 	if s.lastBroadcast(&g) {
 		g.Model = "BROADCASTING"
 	}
@@ -53,12 +54,7 @@ func (s *Inspect) describe(name string) (g inspect.Group, config catalog.Group, 
 func (s *Inspect) addBacklog(g *inspect.Group, config *catalog.Group) (topics []string) {
 	parent, saved := lite.GroupOf(config).Parent, s.store.Offsets.Group(g.Name)
 	topics = s.groupTopics(g, saved)
-	g.LastConsumed = -1
-	for _, c := range saved {
-		if c.ByConsumer() {
-			g.LastConsumed = max(g.LastConsumed, c.AtMicros/1000)
-		}
-	}
+	g.LastConsumed = lastConsumed(saved)
 	g.Queues = slices.Grow(g.Queues, len(saved))
 	for _, t := range topics {
 		if t != parent {
@@ -73,6 +69,17 @@ func (s *Inspect) addBacklog(g *inspect.Group, config *catalog.Group) (topics []
 		g.Queues = nil
 	}
 	return topics
+}
+
+// lastConsumed returns inspect.Group.LastConsumed for a group's offsets.
+func lastConsumed(saved []offset.Saved) int64 {
+	last := int64(-1)
+	for _, c := range saved {
+		if c.ByConsumer() {
+			last = max(last, c.AtMicros/1000)
+		}
+	}
+	return last
 }
 
 // membersOf returns a group's entry in the client registry. An application may pull its retry topic without subscribing
@@ -92,7 +99,7 @@ func membersOf(store *core.Store, name string) inspect.Group {
 const lockGrace = time.Minute
 
 // unordered returns the FIFO topics that a group consumes without ordering. A remoting push consumer keeps the order only if it
-// locks its queues, whatever the group's setting. A gRPC consumer keeps it only if the group is ordered. For the others the
+// locks its queues, whatever the group's setting. A gRPC consumer keeps it unless the group has been made unordered. For the others the
 // broker cannot tell, and takes that setting as the owner's word.
 func (s *Inspect) unordered(g *inspect.Group, config *catalog.Group) []string {
 	topics := s.unorderedFIFO(g, config)
@@ -113,7 +120,8 @@ func (s *Inspect) unordered(g *inspect.Group, config *catalog.Group) []string {
 
 // trustsSetting reports whether the group's setting is enough to count a consumer as ordered.
 func trustsSetting(m *inspect.Member, config *catalog.Group) bool {
-	return config.ConsumeMessageOrderly && m.OrderedBy() != inspect.OrderedByListener
+	becomesOrdered := m.OrderedBy() == inspect.OrderedBySetting && config.Attributes[catalog.StaysUnordered] == ""
+	return (config.ConsumeMessageOrderly || becomesOrdered) && m.OrderedBy() != inspect.OrderedByListener
 }
 
 // unorderedFIFO returns the FIFO topics for which a group's settings do not ensure the order.
@@ -123,7 +131,7 @@ func (s *Inspect) unorderedFIFO(g *inspect.Group, config *catalog.Group) (topics
 		return nil
 	}
 	for _, v := range g.Subscriptions {
-		if e, ok := s.store.Catalog.Topic(v.Topic); ok && e.Attributes["message.type"] == "FIFO" {
+		if e, ok := s.store.Catalog.Topic(v.Topic); ok && e.IsFIFO() {
 			topics = append(topics, v.Topic)
 		}
 	}
@@ -255,11 +263,7 @@ func (s *Inspect) countBacklog(g *inspect.Group, config *catalog.Group, row *ins
 	k := offset.Key{Group: g.Name, Topic: row.Topic, QueueID: row.QueueID}
 	at := row.Committed
 	if at < 0 {
-		begin, known := s.offsets.startOffset(g.Name, q)
-		if !known && !g.Online && !strings.HasPrefix(k.Topic, RetryPrefix) { // its starting offset is unknown
-			return
-		}
-		at = begin
+		at = s.store.Shard.GroupStart(g.Name, q)
 	}
 	at = max(at, row.Min)
 	var filter *core.Filter
@@ -365,7 +369,7 @@ func (s *Inspect) head(k offset.Key, row *inspect.GroupQueue, q *queue.Queue, at
 			h.Since = popped.Lease.PopMillis
 		}
 	}
-	if v, err := s.deadLetters.letter(q, h.Offset); err == nil && v != nil {
+	if v, err := messageIn(s.store, q, h.Offset); err == nil && v != nil {
 		run := v.Properties()
 		h.UniqKey, h.Keys, h.Since = text(run, message.PropUniqKey), text(run, message.PropKeys),
 			max(h.Since, v.StoreTime())

@@ -58,7 +58,7 @@ func (s *Service) pullPaused(g *control.Group, p *pull, now int64) bool {
 // The queue holds the retries of all topics and the group has one offset in it, so later retries have to wait.
 func (s *Inspect) firstPausedRetry(g *control.Group, q *queue.Queue, from, n, now int64) int64 {
 	for at := from; at < from+n; at++ {
-		v, err := s.deadLetters.letter(q, at)
+		v, err := messageIn(s.store, q, at)
 		if err != nil || v == nil { // if it is the first, the scan reports the error
 			return max(at, from+1)
 		}
@@ -118,7 +118,7 @@ func (s *Inspect) describeControls(g *inspect.Group) {
 	if len(g.Pauses) > 0 && oldestOther > 0 {
 		g.UnpausedAge = max(0, now.UnixMilli()-oldestOther)
 	}
-	g.PausedDeletesAt = inspect.FirstDeletion(paused, s.DeletesAt)
+	g.PausedDeletesAt = inspect.FirstDeletion(g.Name, paused, s.DeletesAt)
 }
 
 // markControlled sets row.Blocked if a pause or the rate limit holds the queue back, and reports whether it is paused.

@@ -59,15 +59,18 @@ func (s *DeadLetters) List(group string, from int64, limit int) (list inspect.De
 	}
 	list.First, list.End, _ = q.Bounds()
 	list.DeletesAt = s.deletesAt(q, time.Now())
+	handled := s.store.Shard.Handled(q)
 	for at := max(from, list.First); at < list.End && len(list.Letters) < min(limit, MaxListLength); at++ {
-		v, err := s.letter(q, at)
+		v, err := messageIn(s.store, q, at)
 		if err != nil {
 			return list, s.store.Unreadable(err)
 		}
 		if v == nil {
 			break
 		}
-		list.Letters = append(list.Letters, s.view(group, at, v))
+		d := s.view(group, at, v)
+		d.Handled = handled.Has(at)
+		list.Letters = append(list.Letters, d)
 	}
 	return list, nil
 }
@@ -83,11 +86,18 @@ func (s *DeadLetters) deletesAt(q *queue.Queue, now time.Time) int64 {
 	if err != nil || at <= 0 {
 		return 0
 	}
-	return s.store.Shard.DeletesAt(q.Topic, at, now)
+	handled := s.store.Shard.Handled(q)
+	return s.store.Shard.DeletesAt(q.Topic, at, !handled.Has(first) && !s.isResent(q, first), now)
 }
 
-// letter returns the message at offset, or nil if there is none.
-func (s *DeadLetters) letter(q *queue.Queue, offset int64) (message.View, error) {
+// isResent reports whether the dead letter at an offset of q is known to have been resent.
+func (s *DeadLetters) isResent(q *queue.Queue, offset int64) bool {
+	v, err := messageIn(s.store, q, offset)
+	return err == nil && v != nil && s.resent(strings.TrimPrefix(q.Topic, DeadPrefix), v) != nil
+}
+
+// messageIn returns the message at an offset of q, or nil if there is none.
+func messageIn(store *core.Store, q *queue.Queue, offset int64) (message.View, error) {
 	if first, end, _ := q.Bounds(); offset < first || offset >= end {
 		return nil, nil
 	}
@@ -95,7 +105,7 @@ func (s *DeadLetters) letter(q *queue.Queue, offset int64) (message.View, error)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	return s.store.Stored(rows[0].Pos, int(rows[0].Size))
+	return store.Stored(rows[0].Pos, int(rows[0].Size))
 }
 
 func (s *DeadLetters) view(group string, offset int64, v message.View) inspect.DeadLetter {
@@ -135,10 +145,8 @@ func (s *DeadLetters) allResent(group string, q *queue.Queue, from, end int64) b
 	if mark, ok := s.checked.Load(group); ok && mark.(resentMark).queue == q {
 		from = max(from, mark.(resentMark).offset)
 	}
-	for limit := min(end, from+resentPerCheck); from < limit; from++ {
-		if v, err := s.letter(q, from); err != nil || v == nil || s.resent(group, v) == nil {
-			break
-		}
+	for limit := min(end, from+resentPerCheck); from < limit && s.isResent(q, from); {
+		from++
 	}
 	s.checked.Store(group, resentMark{q, from})
 	return from >= end
@@ -250,7 +258,7 @@ func (s *DeadLetters) ResendAs(group string, offset int64, change *inspect.Lette
 		done(r, nil)
 		return
 	}
-	v, err := s.letter(q, offset)
+	v, err := messageIn(s.store, q, offset)
 	if err != nil || v == nil {
 		done(r, s.store.Unreadable(err))
 		return
@@ -403,13 +411,13 @@ func (s *DeadLetters) notResent(r *inspect.Removal, limit int64) (all []inspect.
 		if mark, ok := s.allResentTo.Load(group); ok && mark.(resentMark).queue == q {
 			at = max(at, mark.(resentMark).offset)
 		}
-		kept := int64(0)
+		kept, handled := int64(0), s.store.Shard.Handled(q)
 		for ; at < end && kept < limit; at++ {
-			v, err := s.letter(q, at)
+			v, err := messageIn(s.store, q, at)
 			if err != nil {
 				break
 			}
-			if v != nil && s.resent(group, v) == nil {
+			if v != nil && !handled.Has(at) && s.resent(group, v) == nil {
 				kept++
 			} else if kept == 0 {
 				s.allResentTo.Store(group, resentMark{q, at + 1})

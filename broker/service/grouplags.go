@@ -71,7 +71,7 @@ func (s *Inspect) lagsOf(counts []namedCount) []inspect.GroupLag {
 			st.Leads, st.Dead = true, []inspect.Dead{s.dead(c.name, now)}
 			st.Answered = s.store.Out.LastAckTime(c.name)
 			st.IdleSince = idleSince(&g, st.Answered)
-			st.DeletesAt = inspect.FirstDeletion(g.Queues, s.DeletesAt)
+			st.DeletesAt = inspect.FirstDeletion(g.Name, g.Queues, s.DeletesAt)
 		} else {
 			g, _ := s.store.Membership().Group(c.name)
 			st.Group = inspect.Group{Name: c.name, System: c.system, Model: g.Model, ConsumeType: g.ConsumeType, Consistent: true}

@@ -32,6 +32,7 @@ func (s *Admin) putGroupLocked(ctx context.Context, g catalog.Group) *core.Error
 		return core.Reject(core.CodeInvalidParameter, "group[%s]: invalid retryQueueNums %d: must be from 0 to %d", g.Name,
 			g.RetryQueues, QueuesMax)
 	}
+	g.CreatedMillis = s.createdMillis(g.Name)
 	old, ok := s.store.Catalog.Group(g.Name)
 	var creating int64
 	if !ok {
@@ -54,10 +55,20 @@ func (s *Admin) putGroupLocked(ctx context.Context, g catalog.Group) *core.Error
 	}
 	if !ok {
 		s.changed(ctx, journal.GroupCreated, "", g.Name)
-	} else if changed := difference(old, g); changed != "" {
+	} else if changed := difference(old.Settings(), g.Settings()); changed != "" {
 		s.changed(ctx, journal.GroupChanged, "", g.Name, "changes", changed)
 	}
 	return nil
+}
+
+// createdMillis returns the creation time for a command that stores a group, or 0 if the group is new in the whole cluster.
+func (s *Admin) createdMillis(name string) int64 {
+	for _, c := range s.catalogs() {
+		if g, ok := c.Group(name); ok {
+			return max(g.CreatedMillis, 1)
+		}
+	}
+	return 0
 }
 
 // DeleteGroup removes a group, its offsets and its pop retry topics. It does nothing if the group has neither settings
@@ -127,10 +138,19 @@ func (s *Admin) EnsureConsumerGroups(ctx context.Context, names []string) []*cor
 }
 
 // Group returns a consumer group's settings.
-func (s *Admin) Group(name string) (catalog.Group, bool) { return s.store.Catalog.Group(name) }
+func (s *Admin) Group(name string) (catalog.Group, bool) {
+	g, ok := s.store.Catalog.Group(name)
+	return g.Settings(), ok
+}
 
-// Groups returns all consumer groups, sorted by name.
-func (s *Admin) Groups() []catalog.Group { return s.store.Catalog.Groups() }
+// Groups returns the settings of all consumer groups, sorted by name.
+func (s *Admin) Groups() []catalog.Group {
+	all := s.store.Catalog.Groups()
+	for i := range all {
+		all[i] = all[i].Settings()
+	}
+	return all
+}
 
 // GroupCount returns the number of consumer groups.
 func (s *Admin) GroupCount() int { return s.store.Catalog.GroupCount() }

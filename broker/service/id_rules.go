@@ -45,10 +45,10 @@ func (s *Admin) recordIDRule(ctx context.Context, t *catalog.Topic) (recorded bo
 }
 
 // storeTopic commits a topic's settings. Its ID rule comes first, so that no message of a new topic is indexed by another rule.
-func (s *Admin) storeTopic(ctx context.Context, t *catalog.Topic) *core.Error {
+func (s *Admin) storeTopic(ctx context.Context, t *catalog.Topic, bySend bool) *core.Error {
 	recorded, err := s.recordIDRule(ctx, t)
 	if err == nil {
-		err = s.store.Do(ctx, entry.KindTopicPut, t)
+		err = s.store.Do(ctx, entry.KindTopicPut, catalog.Entry{Topic: *t, BySend: bySend})
 	}
 	if err != nil && recorded {
 		s.idRules.failed.Add(1)

@@ -170,9 +170,17 @@ func TestUnorderedGroupOnFIFOTopicIsFlagged(t *testing.T) {
 	}
 	check("a client that just connected", "orders", time.Second)
 	check("a normal topic", "mails", time.Hour)
-	for _, kind = range []inspect.Member{push, pull, grpc} {
+	for _, kind = range []inspect.Member{push, pull} {
 		check("a FIFO topic", "orders", time.Hour, "orders")
 	}
+	kind = grpc
+	check("a group that its consumer makes ordered", "orders", time.Hour)
+	unordered := catalog.NewGroup("billing")
+	unordered.Attributes = map[string]string{catalog.StaysUnordered: "true"}
+	if err := s.Admin.PutGroup(t.Context(), unordered); err != nil {
+		t.Fatal(err)
+	}
+	check("a group that was made unordered", "orders", time.Hour, "orders")
 	ordered := catalog.NewGroup("billing")
 	ordered.ConsumeMessageOrderly = true
 	if err := s.Admin.PutGroup(t.Context(), ordered); err != nil {

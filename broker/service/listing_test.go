@@ -53,13 +53,13 @@ func testListScheduledMessagesAndTransactions(t *testing.T) {
 	if list, _ := s.Schedule.List(0); list.Pending != 1 || list.Cancelled != 1 || len(list.Messages) != 0 {
 		t.Errorf("%+v", list)
 	}
-	if l := s.Transactions.List("", 10); l.Open != 2 || len(l.Halves) != 2 || l.Halves[0].UniqKey != "IDa" ||
+	if l := s.Transactions.List(inspect.TransactionQuery{Limit: 10}); l.Open != 2 || len(l.Halves) != 2 || l.Halves[0].UniqKey != "IDa" ||
 		l.Halves[0].Topic != "orders" || l.Halves[1].Group != "other" {
 		t.Errorf("%+v", l)
 	} else if h := l.Halves[0]; h.GiveUp || h.NextCheck != h.Stored+s.store.Opts.Transactions.TimeoutMillis {
 		t.Errorf("a half message stored at %d has its next check at %d", h.Stored, h.NextCheck)
 	}
-	if l := s.Transactions.List("other", 10); len(l.Halves) != 1 {
+	if l := s.Transactions.List(inspect.TransactionQuery{Group: "other", Limit: 10}); len(l.Halves) != 1 {
 		t.Errorf("%+v", l)
 	}
 }

@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"math"
 	"strings"
 	"time"
 
@@ -22,10 +23,8 @@ type Offsets struct {
 	forks   forkSaver
 }
 
-// Query returns a group's committed offset (code 14). For a group without one, it returns 0 if retention has not
-// trimmed the queue and setZeroIfNotFound is set. If retention has trimmed the queue, it returns the first remaining
-// offset, provided that the group was already reading the topic before that message was stored. Otherwise it returns
-// CodeQueryNotFound.
+// Query returns a group's committed offset (code 14). For a group without one, it returns where the group starts, or CodeQueryNotFound
+// if the consumer has to choose; see start_offsets.go. A start at 0 needs setZeroIfNotFound.
 //
 // Unlike Query, RocketMQ returns CodeQueryNotFound for a queue that has never had a message. The consumer then asks
 // for the end of the queue and skips whatever arrived in between, such as the first message of a newly added queue.
@@ -39,8 +38,13 @@ func (s *Offsets) query(group, topic string, queueID int32, setZeroIfNotFound bo
 		return c.Offset, nil
 	}
 	if q, err := s.store.Queue(topic, queueID); err == nil {
-		s.missing.add(k)
-		if at, known := s.startOffset(group, q); known && (at > 0 || setZeroIfNotFound) {
+		_, end, _ := q.Bounds()
+		at, known := s.startOffset(group, q)
+		if known { // a pull from any other offset is then a deliberate seek
+			end = math.MaxInt64
+		}
+		s.missing.add(k, end)
+		if known && (at > 0 || setZeroIfNotFound) {
 			return at, nil
 		}
 	}

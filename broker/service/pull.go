@@ -63,7 +63,11 @@ func (s *Service) Pull(req *PullRequest, done func(*PullResult)) {
 		}, nil)
 	}
 	s.Offsets.checkFork(p)
-	s.Offsets.recordStart(p)
+	if start, movesBack := s.Offsets.recordStart(p); movesBack { // PULL_OFFSET_MOVED would stop a push consumer for ten seconds
+		first, end, _ := p.Queue.Bounds()
+		done(&PullResult{Code: core.CodePullRetryImmediately, Remark: pullNoMatch, NextBegin: start, MinOffset: first, MaxOffset: end})
+		return
+	}
 	s.pulled(p)
 	if s.offloaded(p) || p.verdict.Action == fork.Move { // both must wait for I/O
 		s.polls.fetch(p)

@@ -134,6 +134,7 @@ func TestTransactionOfDeletedTopicIsDiscarded(t *testing.T) {
 	})
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
+	s.Transactions.SetCheckerFinder(undecided)
 	r := sendHalf(t, s, c, "orphan")
 	if err := s.Admin.DeleteTopic(t.Context(), "orders"); err != nil {
 		t.Fatal(err)

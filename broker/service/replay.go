@@ -97,7 +97,7 @@ func (s *Replays) read(c inspect.StoredCopy) (message.View, error) {
 	if q == nil {
 		return nil, nil
 	}
-	v, err := s.letters.letter(q, c.Offset)
+	v, err := messageIn(s.store, q, c.Offset)
 	if errors.Is(err, seglog.ErrCompacted) || err == nil && v != nil && v.Position() != c.Position {
 		return nil, nil // the position differs if the topic was deleted and created again
 	}

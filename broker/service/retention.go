@@ -39,7 +39,8 @@ func (s *Inspect) RetentionLoss(now time.Time, voters ...shard.Retention) inspec
 	return loss
 }
 
-// DeletesAt estimates when retention deletes a message that a topic stored at the given time; see shard.Shard.DeletesAt.
-func (s *Inspect) DeletesAt(topic string, storedMillis int64) int64 {
-	return s.store.Shard.DeletesAt(topic, storedMillis, time.Now())
+// DeletesAt estimates when retention deletes a message that a topic stored at the given time, if a consumer group does not consume
+// it; see shard.Shard.DeletesAt.
+func (s *Inspect) DeletesAt(group, topic string, storedMillis int64) int64 {
+	return s.store.Shard.DeletesAt(topic, storedMillis, unfinishedWork{s}.Wants(group, topic), time.Now())
 }

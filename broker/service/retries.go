@@ -92,7 +92,7 @@ func (x *RetryIndex) Advance() (complete bool) {
 
 // pending reads a delayed message. due is 0 unless the message is still waiting.
 func (x *RetryIndex) pending(q *queue.Queue, offset int64) (v message.View, due int64) {
-	v, err := x.inspect.deadLetters.letter(q, offset)
+	v, err := messageIn(x.inspect.store, q, offset)
 	if err != nil || v == nil { // the timer reports a message that it cannot read
 		return nil, 0
 	}
@@ -148,7 +148,7 @@ func (x *RetryIndex) Of(g *inspect.Group) (r inspect.Retries) {
 	for i := range g.Queues {
 		if row := &g.Queues[i]; row.Lag > 0 && strings.HasPrefix(row.Topic, RetryPrefix) {
 			if q := storedQueue(store, row.Topic, row.QueueID); q != nil {
-				note(x.inspect.deadLetters.letter(q, max(row.Committed, row.Min)))
+				note(messageIn(x.inspect.store, q, max(row.Committed, row.Min)))
 			}
 		}
 	}

@@ -123,7 +123,7 @@ func (s *Service) prepareSendBack(b *SendBackRequest) (*sentBack, *core.Error) {
 	h := SendHeader{
 		ProducerGroup: []byte(b.Group), QueueID: -1, Flag: v.Flag(), SysFlag: v.SysFlag(), BornTime: v.BornTime(),
 		BornHost:       v.BornHost(),
-		ReconsumeTimes: max(v.ReconsumeTimes()+1, min(b.Attempts-1, g.RetryMaxTimes)+1),
+		ReconsumeTimes: max(v.ReconsumeTimes()+1, min(b.Attempts-1, g.Retries())+1),
 		ReceivedMicros: b.ReceivedMicros, Inner: true,
 	}
 	h.Topic, h.Properties = []byte(RetryPrefix+b.Group), s.store.BackProperties(v, b.DelayLevel, dead)

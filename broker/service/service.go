@@ -96,6 +96,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 		OnLeaderChange: s.led, Name: o.Broker, Siblings: o.Siblings, Epoch: o.Epoch, Mirror: o.Mirror,
 		SegmentBytes: o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
 		RetentionBytes: o.RetentionBytes, LetterRetention: o.DeadLetterRetention, Retention: o.Retention,
+		KeepUnfinished: o.KeepUnfinished, Work: unfinishedWork{s.Inspect},
 		Offloader: o.Offloader, LocalRetention: o.KeepLocal, Log: o.Log, Memory: s.Memory(),
 		Stored: s.polls.stored, Applied: o.Applied,
 		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,

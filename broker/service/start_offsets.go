@@ -1,7 +1,6 @@
 package service
 
 import (
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,54 +12,74 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// This file handles groups without a committed offset. A consumer in such a group chooses its own starting
-// offset, for example the end of the queue, but commits it only after it has consumed something or a long
-// poll has ended. If it stopped before that, it would start from a later end next time and miss the
-// messages in between. The broker therefore stores the offset of its first pull.
+// This file handles groups without a committed offset; see shard.Shard.GroupStart. A remoting consumer that gets no offset chooses one
+// by its consumeFromWhere, for example the end of the queue. Only a push consumer's heartbeat says reliably what it would choose. For
+// the others, the first pull shows it.
+//
+// A consumer commits its starting offset only after it has consumed something or a long poll has ended, so the broker stores it.
+
+// Values of a heartbeat's consumeFromWhere.
+const (
+	fromLastOffset = "CONSUME_FROM_LAST_OFFSET"
+	fromTimestamp  = "CONSUME_FROM_TIMESTAMP"
+)
 
 // maxMissingOffsets limits the size of missingOffsets. The set is cleared when it is full.
 const maxMissingOffsets = 100_000
 
-// missingOffsets is the set of queues for which a consumer queried its offset, found none, and has
+// missingOffsets holds the queues for which a consumer queried its offset, found none, and has
 // not pulled since. Consumers that never query manage their own offsets and need no starting
 // offset. The zero value is ready to use.
 type missingOffsets struct {
-	count atomic.Int64 // len(keys); lets pulls skip the lock when it is 0
+	count atomic.Int64 // len(ends); lets pulls skip the lock when it is 0
 	mu    sync.Mutex
-	keys  map[offset.Key]struct{}
+	ends  map[offset.Key]int64 // the end of each queue at the time of the query, if the consumer had to choose
 }
 
-func (p *missingOffsets) add(k offset.Key) {
+func (p *missingOffsets) add(k offset.Key, end int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.keys == nil || len(p.keys) >= maxMissingOffsets {
-		p.keys = map[offset.Key]struct{}{}
+	if p.ends == nil || len(p.ends) >= maxMissingOffsets {
+		p.ends = map[offset.Key]int64{}
 	}
-	p.keys[k] = struct{}{}
-	p.count.Store(int64(len(p.keys)))
+	if _, known := p.ends[k]; !known {
+		p.ends[k] = end
+	}
+	p.count.Store(int64(len(p.ends)))
 }
 
-func (p *missingOffsets) take(k offset.Key) bool {
+func (p *missingOffsets) take(k offset.Key) (end int64, ok bool) {
 	if p.count.Load() == 0 {
-		return false
+		return 0, false
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	_, ok := p.keys[k]
-	delete(p.keys, k)
-	p.count.Store(int64(len(p.keys)))
-	return ok
+	end, ok = p.ends[k]
+	delete(p.ends, k)
+	p.count.Store(int64(len(p.ends)))
+	return end, ok
 }
 
-// recordStart stores the offset of a group's first pull from a queue as its starting offset. It does so only if a
-// consumer has queried the group's offset in that queue and the group still has none.
-func (s *Offsets) recordStart(p *pull) {
-	if p.req.Peek || p.req.Follower || p.verdict.Action != fork.Serve || !s.missing.take(p.key()) {
-		return
+// recordStart stores a group's starting offset at its first pull from a queue. It does so only if a consumer has queried the group's
+// offset in that queue and the group still has none. If the consumer has chosen the end, and would skip messages that were sent
+// after the group was created, it returns the offset to pull instead.
+func (s *Offsets) recordStart(p *pull) (start int64, movesBack bool) {
+	if p.req.Peek || p.req.Follower || p.verdict.Action != fork.Serve {
+		return 0, false
 	}
-	if _, known := s.store.Offsets.Get(p.key()); !known {
-		s.storeStart(p, p.req.Offset)
+	end, hasQueried := s.missing.take(p.key())
+	if !hasQueried {
+		return 0, false
 	}
+	if _, known := s.store.Offsets.Get(p.key()); known {
+		return 0, false
+	}
+	start = p.req.Offset
+	if start >= end && !IsSystemGroup(p.req.Group) && s.store.Membership().FromWhere(p.req.Group) != fromTimestamp {
+		start = min(start, s.store.Shard.GroupStart(p.req.Group, p.Queue))
+	}
+	s.storeStart(p, start)
+	return start, start < p.req.Offset
 }
 
 // storeStart sets the offset at which the group of a pull starts in its queue.
@@ -98,21 +117,19 @@ func (s *Offsets) offsetsForNewQueues(old, t *catalog.Topic) (offsets []entry.Of
 	return offsets
 }
 
-// startOffset returns where a group without a committed offset starts in q. That is offset 0 if
-// retention has not trimmed the queue. It is the first remaining message if the group committed in
-// the topic before that message was stored, which covers queues added by older versions that stored
-// no starting offsets. Otherwise known is false and the consumer chooses.
+// startOffset returns where a group without a committed offset starts in q. known is false if that depends on a choice of its
+// consumer which the broker does not know.
 func (s *Offsets) startOffset(group string, q *queue.Queue) (at int64, known bool) {
-	from, end, _ := q.Bounds()
-	if from == 0 || from == end {
-		return from, from == 0
+	first, _, _ := q.Bounds()
+	if _, exists := s.store.Catalog.Group(group); first == 0 || !exists || IsSystemGroup(group) {
+		return 0, first == 0
 	}
-	stored, err := s.store.StoreTime(q, from)
-	if err != nil || stored == 0 {
-		return 0, false
-	}
-	before := func(c offset.Saved) bool { return c.Topic == q.Topic && c.AtMicros/1000 < stored }
-	return from, slices.ContainsFunc(s.store.Offsets.Group(group), before)
+	at = s.store.Shard.GroupStart(group, q)
+	members := s.store.Membership()
+	g, _ := members.Group(group)
+	fromWhere := members.FromWhere(group)
+	choosesEnd := g.Online && g.ConsumeType == consumesByPush && fromWhere == fromLastOffset
+	return at, choosesEnd || at == first && fromWhere != fromTimestamp
 }
 
 // pullLite marks the pulls of a DefaultLitePullConsumer, which commits in separate requests.

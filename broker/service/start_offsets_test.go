@@ -54,7 +54,7 @@ func TestStartOffsetIsStoredBeforeFirstCommit(t *testing.T) {
 		if g, _ := s.Inspect.Group("g"); g.LagMessages != 6 {
 			t.Errorf("backlog = %d, want 6", g.LagMessages)
 		}
-		if _, err := s.Offsets.Query("keeps-its-place-itself", "orders", 0, true); err == nil {
+		if s.store.Offsets.HasGroup("keeps-its-place-itself") {
 			t.Error("an offset was stored for a consumer that never queried its offset")
 		}
 	})

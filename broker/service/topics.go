@@ -130,7 +130,7 @@ func (s *Admin) createHere(h *SendHeader) (fromTemplate bool, err *core.Error) {
 	if err := s.checkTopic(&t); err != nil { // the send is not at fault, and can succeed later or in another broker group
 		return false, core.Reject(core.CodeSystemError, "cannot create topic[%s] in this broker group yet: %s", name, err.Text)
 	}
-	return true, s.putTopicLocked(ctx, t)
+	return true, s.putEntryLocked(ctx, catalog.Entry{Topic: t, BySend: true})
 }
 
 // PutTopic creates or updates a topic. It returns after the change has been applied and the name
@@ -159,6 +159,11 @@ func (s *Admin) PutTopic(ctx context.Context, t catalog.Topic) *core.Error {
 
 // putTopicLocked stores a topic. The caller must hold its lock.
 func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error {
+	return s.putEntryLocked(ctx, catalog.Entry{Topic: t})
+}
+
+func (s *Admin) putEntryLocked(ctx context.Context, e catalog.Entry) *core.Error {
+	t := e.Topic
 	if t.FilterType == "" {
 		t.FilterType = "SINGLE_TAG"
 	}
@@ -187,7 +192,7 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	} else if err := s.offsets.storeCommits(entry.KindOffsets, s.offsets.offsetsForNewQueues(&old.Topic, &t)); err != nil {
 		return err
 	}
-	if err := s.storeTopic(ctx, &t); err != nil {
+	if err := s.storeTopic(ctx, &t, e.BySend); err != nil {
 		return err
 	}
 	if err := s.offsets.storeResets(restarts); err != nil {

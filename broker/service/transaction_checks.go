@@ -18,12 +18,20 @@ import (
 // CheckerFinder finds a producer for a transaction check (code 39). It is implemented outside this package,
 // where the client connections are known.
 type CheckerFinder interface {
-	// Producer picks the sender of a half message, or otherwise another producer of its group. It
-	// returns the producer's client ID and a function that sends it the check. sent reports whether
-	// it picked the sender. ok is false if no producer is available.
-	Producer(group.Sender) (client string, send func(*Check), sent, ok bool)
+	// Producer picks the sender of a half message, or otherwise another producer of its group. It returns the zero
+	// value if no producer is available.
+	Producer(group.Sender) CheckTarget
 	// Reconnecting reports whether the sender is running, but cannot receive a check yet.
 	Reconnecting(group.Sender) bool
+}
+
+// A CheckTarget is the producer that gets a check.
+type CheckTarget struct {
+	ClientID string
+	Send     func(*Check)
+	IsSender bool
+	// SilentSince is when it got the oldest check that it should have responded to, in Unix ms, or 0 if there is none.
+	SilentSince int64
 }
 
 // Checker is a producer connection that can receive transaction checks.
@@ -118,12 +126,12 @@ func (s *Transactions) awaitingSender(h *txn.Half, led time.Time) bool {
 	return h.StoredMillis < led.UnixMilli() && time.Since(led).Milliseconds() < grace
 }
 
-// sendChecks records each check in the log and sends it only after the commit, so that every check
-// that is sent is counted.
+// sendChecks records each check in the log and sends it only after the commit, so that a change of leader loses no count.
+// A check counts only if a producer can be expected to receive it.
 func (s *Transactions) sendChecks(halves []txn.Half, led time.Time) {
-	var asker CheckerFinder
-	if a := s.asker.Load(); a != nil {
-		asker = *a
+	asker, settings := s.asker.Load(), s.store.Opts.Transactions
+	if asker == nil { // the node is starting
+		return
 	}
 	for i := range halves {
 		h := &halves[i]
@@ -133,25 +141,28 @@ func (s *Transactions) sendChecks(halves []txn.Half, led time.Time) {
 				"group", h.Group, "err", err)
 			continue
 		}
-		c := entry.TxnCheck{Offset: h.Offset, Position: h.Position, Times: h.Checks + 1, Group: h.Group}
-		var send func(*Check)
-		sent := false
-		if asker != nil {
-			c.Client, send, sent, _ = asker.Producer(question.sender)
-		}
-		if !sent && s.awaitingSender(h, led) {
+		to := (*asker).Producer(question.sender)
+		isReconnecting := to.Send == nil && (*asker).Reconnecting(question.sender)
+		if isReconnecting || !to.IsSender && s.awaitingSender(h, led) {
 			continue
 		}
-		// A check that nobody receives still counts toward the discard. That is for producers that are gone, not for this one.
-		if nobodyToAsk := asker != nil && send == nil; nobodyToAsk && asker.Reconnecting(question.sender) {
-			continue
-		}
-		b := &shard.Batch{Proposal: s.store.Shard.CheckProposal(c), Done: func(b *shard.Batch) {
-			if b.Err == nil && send != nil {
-				send(question)
+		now := time.Now().UnixMilli()
+		isSilent := to.SilentSince > 0 && now-to.SilentSince >= settings.IntervalMillis/2
+		send := func() {
+			if to.Send != nil {
+				to.Send(question)
 			}
-		}}
-		s.store.Shard.Submit(b)
+		}
+		proposal := s.store.Shard.CheckProposal(h, to.ClientID, to.Send != nil && !isSilent, now+settings.IntervalMillis)
+		if proposal == nil {
+			send()
+			continue
+		}
+		s.store.Shard.Submit(&shard.Batch{Proposal: proposal, Done: func(b *shard.Batch) {
+			if b.Err == nil {
+				send()
+			}
+		}})
 	}
 }
 
@@ -174,8 +185,14 @@ func (s *Transactions) newCheck(h *txn.Half) (*Check, error) {
 	return &Check{*h, text(run, message.PropUniqKey), m, sender}, nil
 }
 
-// Decide commits or rolls back a transaction on behalf of an operator.
-func (s *Transactions) Decide(ctx context.Context, offset, position int64, commit bool) *core.Error {
+// Decide commits or rolls back an open or discarded transaction on behalf of an operator, whom by names.
+func (s *Transactions) Decide(ctx context.Context, offset, position int64, commit bool, by string) *core.Error {
+	if discarded := s.discardedAt(offset, position); discarded != nil {
+		var rejection *core.Error
+		if offset, position, rejection = s.reopen(ctx, discarded, by); rejection != nil {
+			return rejection
+		}
+	}
 	w := &txn.EndRequest{Offset: offset, Position: position, Decision: entry.TxnRollback, How: entry.TxnByAdmin}
 	if commit {
 		w.Decision = entry.TxnCommit

@@ -17,8 +17,8 @@ import (
 
 // half redirects a transactional message to the half topic, where it waits for the producer's decision.
 func (p *Batch) half(d *message.Draft, it *shard.Item) *core.Error {
-	if err := p.s.store.Txn.CheckCapacity(1); err != nil {
-		return core.Reject(core.CodeSystemBusy, "[TOO MANY TRANSACTIONS] %v, try again", err)
+	if rejection := p.s.Transactions.checkCapacity(); rejection != nil {
+		return rejection
 	}
 	p.more = p.s.Schedule.redirect(d, it, txn.HalfTopic, 0, p.more)
 	if id := p.client.Identity().ClientID; id != "" { // unlike the born host, the client ID survives a reconnect
@@ -33,6 +33,13 @@ type Transactions struct {
 	store    *core.Store
 	schedule *Schedule
 	asker    atomic.Pointer[CheckerFinder]
+}
+
+func (s *Transactions) checkCapacity() *core.Error {
+	if err := s.store.Txn.CheckCapacity(1); err != nil {
+		return core.Reject(core.CodeSystemBusy, "[TOO MANY TRANSACTIONS] %v, try again", err)
+	}
+	return nil
 }
 
 // Values of EndTxn.Decision (org.apache.rocketmq.common.sysflag.MessageSysFlag).
@@ -79,6 +86,9 @@ func (s *Transactions) End(e *EndTxn, done func(*core.Error)) {
 	}
 	if e.FromCheck {
 		w.How = entry.TxnByCheck
+	}
+	if s.commitLate(w, e, done) {
+		return
 	}
 	if rejection := s.mayEnd(&w, e); rejection != nil {
 		done(rejection)
@@ -237,28 +247,37 @@ func (s *Transactions) FindHalf(ctx context.Context, topic, id string) (offset, 
 	return offset, position, found, nil
 }
 
-// List returns the oldest open transactions of a producer group, or of all groups if group is empty.
-func (s *Transactions) List(group string, limit int) inspect.TransactionList {
-	n := s.store.Txn.Counts()
+// List returns the oldest transactions that q selects, and the totals of all.
+func (s *Transactions) List(q inspect.TransactionQuery) inspect.TransactionList {
+	n, limit := s.store.Txn.Counts(), min(max(q.Limit, 0), MaxListLength)
 	list := inspect.TransactionList{
 		Open: int64(n.Open), Begun: n.Put, Committed: n.Committed, RolledBack: n.RolledBack, GivenUp: n.Parked,
 		Checks: n.ChecksAsked, Halves: []inspect.Transaction{},
 	}
-	for _, h := range s.store.Txn.Open(group, min(max(limit, 0), MaxListLength)) {
-		t := inspect.Transaction{
-			Broker: s.store.Opts.Broker, Group: h.Group, Offset: h.Offset, Position: h.Position, Stored: h.StoredMillis,
-			Checks: h.Checks, LastCheck: h.LastCheckMillis,
-		}
-		t.NextCheck, t.GiveUp = s.store.Opts.Transactions.Next(&h)
+	if q.Discarded {
+		list.Halves, list.Incomplete = s.listDiscarded(q.Group, limit)
+		return list
+	}
+	for _, h := range s.store.Txn.Open(q.Group, limit) {
+		t := inspect.Transaction{Broker: s.store.Opts.Broker, Group: h.Group, Offset: h.Offset, Position: h.Position, Stored: h.StoredMillis}
 		if v, err := s.store.Stored(h.Position, int(h.Size)); err == nil {
-			run := v.Properties()
-			t.Topic, t.UniqKey, t.Keys = text(run, message.PropRealTopic), text(run, message.PropUniqKey),
-				text(run, message.PropKeys)
-			t.Bytes = int32(v.BodySize())
+			t = s.describe(v)
 		}
+		t.Checks, t.LastCheck = h.Checks, h.LastCheckMillis
+		t.NextCheck, t.GiveUp = s.store.Txn.Next(s.store.Opts.Transactions, &h)
 		list.Halves = append(list.Halves, t)
 	}
 	return list
+}
+
+// describe returns what the message of an open or discarded transaction shows.
+func (s *Transactions) describe(v message.View) inspect.Transaction {
+	run := v.Properties()
+	return inspect.Transaction{
+		Broker: s.store.Opts.Broker, Offset: v.QueueOffset(), Position: v.Position(), Stored: v.StoreTime(), Bytes: int32(v.BodySize()),
+		Group: text(run, message.PropProducerGroup), Topic: text(run, message.PropRealTopic),
+		UniqKey: text(run, message.PropUniqKey), Keys: text(run, message.PropKeys),
+	}
 }
 
 // ObstaclesTo implements inspect.Feature. Transactions that were given up are messages of txn.DiscardTopic.

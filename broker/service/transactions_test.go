@@ -108,19 +108,19 @@ type fakeChecker struct {
 	respond   func(*Check)
 }
 
-func (a *fakeChecker) Producer(of group.Sender) (string, func(*Check), bool, bool) {
+func (a *fakeChecker) Producer(of group.Sender) CheckTarget {
 	a.mu.Lock()
 	a.senders = append(a.senders, of)
 	a.mu.Unlock()
 	if of.Group != "pg" {
-		return "", nil, false, false
+		return CheckTarget{}
 	}
-	return "client", func(k *Check) {
+	return CheckTarget{ClientID: "client", IsSender: !a.notSender, Send: func(k *Check) {
 		a.mu.Lock()
 		a.checks = append(a.checks, *k)
 		a.mu.Unlock()
 		a.respond(k)
-	}, !a.notSender, true
+	}}
 }
 
 func (a *fakeChecker) Reconnecting(of group.Sender) bool { return of.Group == "reconnecting" }
@@ -138,7 +138,7 @@ func (a *fakeChecker) count() int {
 }
 
 // The broker checks undecided transactions with their producers and applies the responses. A transaction that gets no
-// response is discarded after the last check.
+// response is discarded after the last check, and one without a producer stays open.
 func TestTransactionChecks(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 		o.Transactions = txn.Settings{TimeoutMillis: 40, IntervalMillis: 40, ChecksMax: 3, MaxAgeMillis: 3_600_000}
@@ -163,16 +163,8 @@ func TestTransactionChecks(t *testing.T) {
 		strings.Contains(string(v.Properties()), "sender") {
 		t.Errorf("%q with %q was delivered after %d ms", v.Body(), v.Properties(), v.StoreTime()-before.UnixMilli())
 	}
-	discarded := map[string]bool{}
-	for i := range int64(2) {
-		v := awaitMessage(t, s, c, txn.DiscardTopic, i)
-		discarded[string(v.Body())] = true
-		if prop(v, "REAL_TOPIC") != "orders" {
-			t.Errorf("discarded with %q", v.Properties())
-		}
-	}
-	if !discarded["body mute"] || !discarded["body orphan"] {
-		t.Errorf("discarded: %v", discarded)
+	if v := awaitMessage(t, s, c, txn.DiscardTopic, 0); string(v.Body()) != "body mute" || prop(v, "REAL_TOPIC") != "orders" {
+		t.Errorf("discarded %q with %q", v.Body(), v.Properties())
 	}
 	if n := a.count(); n != 4 {
 		t.Errorf("got %d checks, want 4: one that is answered and three that are not", n)
@@ -184,7 +176,7 @@ func TestTransactionChecks(t *testing.T) {
 	if v := message.View(first.Message); string(v.Topic()) != "orders" || first.UniqKey == "" {
 		t.Errorf("checked %q of topic %q", first.UniqKey, v.Topic())
 	}
-	if n := s.Shard().Txn().Counts(); n.Open != 0 || n.Parked != 2 || n.Committed != 1 || n.ChecksAsked != 7 {
+	if n := s.Shard().Txn().Counts(); n.Open != 1 || n.Parked != 1 || n.Committed != 1 || n.ChecksAsked != 4 {
 		t.Errorf("counts %+v", n)
 	}
 }
@@ -195,9 +187,9 @@ func TestChecksWaitForAReconnectingSender(t *testing.T) {
 	})
 	defer s.Close()
 	c := core.NewClient(addr, "grpc")
-	s.Transactions.SetCheckerFinder(&fakeChecker{})
+	s.Transactions.SetCheckerFinder(&fakeChecker{respond: func(*Check) {}})
 	waiting := sendHalf(t, s, c, "waiting", "PGROUP", "reconnecting")
-	sendHalf(t, s, c, "orphan", "PGROUP", "nobody")
+	sendHalf(t, s, c, "mute")
 	awaitMessage(t, s, c, txn.DiscardTopic, 0)
 	if h, open := s.Shard().Txn().Find(waiting.QueueOffset); !open || h.Checks != 0 {
 		t.Errorf("open: %v, after %d checks", open, h.Checks)
@@ -215,7 +207,7 @@ func TestOpenTransactionsSurviveRestart(t *testing.T) {
 	}
 	s = open(t, fs, "log", noTxnChecks)
 	defer s.Close()
-	if err := s.Transactions.Decide(context.Background(), r.QueueOffset, r.Position, true); err != nil {
+	if err := s.Transactions.Decide(context.Background(), r.QueueOffset, r.Position, true, ""); err != nil {
 		t.Fatal(err)
 	}
 	if v := awaitMessage(t, s, c, "orders", 0); string(v.Body()) != "body a" {

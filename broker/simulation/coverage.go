@@ -59,6 +59,8 @@ const (
 	GivenUp
 	EndsDone // end requests confirmed
 	EndsRefused
+	ChecksMissed // checks that no producer received
+	Reopened     // discarded transactions that were stored again
 
 	SentBack      // send-backs in the log
 	SentBackDone  // send-backs confirmed
@@ -97,6 +99,10 @@ const (
 	Overtook // messages that were popped by key while an earlier one was waiting
 	WrongClocks
 	DamagedFiles
+	WorkOutlived   // queues that ended with unfinished work outside the log, per replica
+	ReleasedForAge // deletions of unfinished work
+	ReleasedForSpace
+	StartedLate // starts of a new group after the first message of a queue
 
 	ForcedPromotions
 	PlannedSwitches
@@ -158,7 +164,7 @@ var coverNames = [covers]string{
 	"removed", "wiped", "turned-away",
 	"topics-deleted", "topics-changed", "gone", "reads", "writes", "noted", "judged", "handed-over", "locked",
 	"scheduled", "raised", "fired", "rolled", "unrolled", "cancelled", "too-late", "rewound",
-	"halves", "half-checks", "committed", "rolled-back", "given-up", "ends-done", "ends-refused",
+	"halves", "half-checks", "committed", "rolled-back", "given-up", "ends-done", "ends-refused", "checks-missed", "reopened",
 	"sent-back", "sent-back-done", "sent-back-again", "sent-back-passed", "sent-itself", "dead-letters", "outlived",
 	"leased", "lease-acked", "late-acked", "acked-again", "lease-changed", "revived", "plans-over", "leases-reset",
 	"nothing-over",
@@ -166,6 +172,7 @@ var coverNames = [covers]string{
 	"priority-popped", "priority-barred", "priority-grown",
 	"lite-acked", "lite-popped", "lite-expired",
 	"expiries", "kept-longer", "deduplicated", "possibly-repeated", "overtook", "wrong-clocks", "damaged-files",
+	"work-outlived", "released-for-age", "released-for-space", "started-late",
 	"forced-promotions", "planned-switches", "promoted-back", "interrupted", "switches-canceled", "logs-discarded", "logs-copied",
 	"listed", "listed-with-gaps", "lost-expired", "moved-back", "commits-ignored", "unknown-groups", "remembered", "went-back",
 	"resumed", "late-thaws", "stray-decisions",

@@ -36,7 +36,7 @@ func (w *world) addDeletionCommand(k entry.Kind, body []byte, r entry.Record) er
 			if q.From != w.deletions.first[p] || q.To > int64(len(w.deletions.stored[p])) {
 				return fmt.Errorf("entry %d deletes offsets %d to %d of %s, which starts at %d", r.Index, q.From, q.To, p, w.deletions.first[p])
 			}
-			if !w.mayDelete(&t, w.deletions.stored[p][q.To-1], r.Pos) {
+			if !w.mayDelete(&t, q, w.deletions.stored[p][q.To-1], r.Pos) {
 				return fmt.Errorf("entry %d deletes offset %d of %s by %s, which the settings do not allow", r.Index, q.To-1, p, t.Reason)
 			}
 			w.deletions.first[p] = q.To
@@ -46,12 +46,15 @@ func (w *world) addDeletionCommand(k entry.Kind, body []byte, r entry.Record) er
 }
 
 // mayDelete reports whether the members other than the odd one would delete a message, when the log ends at a position.
-func (w *world) mayDelete(t *entry.DeletedTopic, stored, end int64) bool {
+func (w *world) mayDelete(t *entry.DeletedTopic, r entry.DeletedRange, stored, end int64) bool {
 	var age time.Duration
 	for _, m := range w.members {
 		if m.id != w.mix.odd {
 			age = max(age, m.latest.Sub(time.UnixMilli(stored)))
 		}
+	}
+	if w.unfinished != nil {
+		return w.unfinished.mayDelete(t, r, age)
 	}
 	limits, keepFor, dead := w.mix.limits, w.deletions.keepFor[t.Topic], strings.HasPrefix(t.Topic, message.DeadPrefix)
 	switch t.Reason {

@@ -63,6 +63,10 @@ func (w *world) faults() []func(*member) {
 		return []func(*member){w.kill, w.powerLoss, w.longAbsent, w.crashInside, w.crashAtInstall, w.writeError, w.fullDisk,
 			w.transfer, w.transfer, w.transfer, w.transfer, w.isolate, w.pause, w.lossy, w.slowNet, w.lull, w.lull, w.lull,
 			w.wrongClock, w.damageFile}
+	case FocusUnfinished:
+		return []func(*member){w.kill, w.powerLoss, w.killAll, w.longAbsent, w.crashInside, w.crashAtInstall, w.writeError,
+			w.fullDisk, w.fullDisk, w.allFull, w.transfer, w.transfer, w.transfer, w.isolate, w.pause, w.lull, w.lull, w.lull,
+			w.wrongClock, w.wrongClock, w.clockStep, w.damageFile}
 	case FocusCorruption:
 		return []func(*member){w.flipInNeed, w.flipInNeed, w.flip, w.lull, w.clockStep}
 	case FocusLoss:
@@ -106,9 +110,10 @@ const (
 	FocusKeep
 	FocusDedup
 	FocusKeys
-	FocusSites   // two sites; see sites.go
-	FocusHalves  // transactions whose half messages are damaged
-	FocusCluster // several broker groups, and changes to the cluster; see cluster.go
+	FocusSites      // two sites; see sites.go
+	FocusHalves     // transactions whose half messages are damaged
+	FocusCluster    // several broker groups, and changes to the cluster; see cluster.go
+	FocusUnfinished // work that outlives the retention, and new groups; see unfinished.go
 )
 
 func (w *world) restart(m *member, after int64) {

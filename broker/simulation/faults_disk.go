@@ -81,6 +81,7 @@ func (w *world) fullDisk(m *member) {
 	w.logf("%s has a full disk", m)
 	w.after(w.between(second, 5*second), func() {
 		m.disk.SetCapacity(0)
+		m.crampedAt = w.now
 		w.logf("%s has space again", m)
 		w.after(second, func() { w.restartFailed(m) })
 	})

@@ -58,6 +58,9 @@ func (w *world) heal() {
 	w.net.usual = 0
 	w.net.heal()
 	for _, m := range w.members {
+		if m.disk.Capacity() > 0 {
+			m.crampedAt = w.now
+		}
 		m.disk.SetCapacity(0)
 		m.clockError = 0
 		m.slow, m.slowSeal = false, false

@@ -62,6 +62,7 @@ func (w *world) addMachines() {
 	w.addDedup()
 	w.addKeys()
 	w.addRetentions()
+	w.addUnfinished()
 }
 
 func (m *member) runBackground() {

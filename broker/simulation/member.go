@@ -30,6 +30,7 @@ type member struct {
 	read       uint64    // last entry compared with the reference log
 	skew       int64     // clock offset, in microseconds
 	clockError int64     // added to skew by wrongClock
+	crampedAt  int64     // when its disk last had space again after it was full
 	latest     time.Time // highest time its clock has shown
 
 	incarnation  int  // incremented when its disk is wiped
@@ -111,6 +112,9 @@ func (m *member) options() shard.Options {
 		Event:   m.onEvent,
 
 		OnLeaderChange: m.recordLeaderChange,
+	}
+	if s := m.w.unfinished; s != nil {
+		o.KeepUnfinished, o.Work = s.keepFor, s
 	}
 	if m.w.has(FocusDedup) {
 		o.Name, o.Siblings = "a", sibling{m.w, "b", m.raft()}

@@ -35,6 +35,8 @@ func (w *world) drawMix() {
 	switch {
 	case w.has(FocusDedup) || w.has(FocusKeys): // their models need the whole log
 		x.limits.Bytes = 0
+	case w.conf.Focus == FocusUnfinished:
+		x.limits = shard.Retention{Age: logKeepFor}
 	case w.conf.Focus == FocusKeep || w.has(FocusKeep) && r.chance(50):
 		x.limits.Age, x.limits.Bytes = logKeepFor, 0
 	case w.conf.Seed%4 == 1 || w.conf.Focus == FocusLetters: // scheduled messages can take more than half of this

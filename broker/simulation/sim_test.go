@@ -79,8 +79,11 @@ func seedCount() int {
 // ownFocus returns the focus with which some seeds run again. Merging retained files takes longer than other runs last.
 // The timer cursor is seldom rewound, because a leader with a wrong clock usually hands over first.
 func ownFocus(seed uint64) (_ Focus, ok bool) {
-	if seed%50 == 0 {
+	switch seed % 50 {
+	case 0:
 		return FocusKeep, true
+	case 2, 26:
+		return FocusUnfinished, true
 	}
 	return FocusTimers, seed%5 == 0 || seed%2 == 1
 }

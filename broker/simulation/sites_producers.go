@@ -270,7 +270,7 @@ func (p *siteProducers) runBackground(n *node) {
 			continue
 		}
 		m := p.s.ledger.byID[idOf(v)]
-		n.shard.Submit(&shard.Batch{Proposal: n.shard.CheckProposal(entry.TxnCheck{Offset: h.Offset, Times: h.Checks + 1, Group: h.Group}),
+		n.shard.Submit(&shard.Batch{Proposal: n.shard.CheckProposal(&h, "", true, 0),
 			Done: func(b *shard.Batch) {
 				if b.Err == nil {
 					n.later(p.w.between(0, 300*milli), func() { p.end(n, m, h.Offset, h.Position, entry.TxnByCheck) })

@@ -16,7 +16,8 @@ import (
 // In a third of the runs, producers send half messages and end them once, twice, with a racing
 // commit and rollback, late, for the wrong group, or never. The leader checks open transactions,
 // and a producer of the group responds at random. Some transactions are unknown to all producers,
-// and are decided by an operator or discarded. txnLog checks the log and the responses.
+// and are decided by an operator or discarded. The producers are sometimes away for longer than all
+// checks take, and an operator reopens discarded transactions, also twice at once. txnLog checks the log and the responses.
 
 const (
 	txnProducers = 2
@@ -37,7 +38,8 @@ type txns struct {
 	sent     map[string]*half
 	acked    []*half
 	answers  []endAnswer
-	deletes  bool // this run sometimes deletes the destination topic
+	returnAt int64 // when the producers can receive checks again
+	deletes  bool  // this run sometimes deletes the destination topic
 }
 
 // half is a producer's view of a half message.
@@ -283,18 +285,52 @@ func (t *txns) runBackground(m *member) {
 		h := &give[i]
 		t.end(m, *txnSettings.DiscardRequest(h), nil)
 	}
+	if t.chance(1) {
+		t.returnAt = t.w.now + t.between(second, 4*second)
+	}
 	for i := range check {
-		h := check[i]
+		t.check(m, check[i])
+	}
+	if t.chance(10) && !t.w.stopped {
+		t.reopen(m)
+	}
+}
+
+func (t *txns) check(m *member, h txn.Half) {
+	client, received := "", t.w.now >= t.returnAt || t.w.calm
+	if received {
+		client = "producer"
+	}
+	proposal := m.shard.CheckProposal(&h, client, received, m.millis()+txnSettings.IntervalMillis)
+	if proposal == nil {
+		return
+	}
+	t.requests.add(m)
+	m.shard.Submit(&shard.Batch{Proposal: proposal, Done: func(b *shard.Batch) {
+		t.requests.done(m)
+		if b.Err == nil && received {
+			t.onCheck(m, &h)
+		}
+	}})
+}
+
+// reopen mimics the service's handling of a request to check a discarded transaction again.
+func (t *txns) reopen(m *member) {
+	if m.shard.Index().Lookup(txn.DiscardTopic) == nil || m.shard.Index().Lookup(txn.HalfTopic) == nil {
+		return
+	}
+	q := m.queueOf(txn.DiscardTopic)
+	first, end, _ := q.Bounds()
+	if first == end || m.damaged {
+		return
+	}
+	v := m.messageAt(q, t.between(first, end-1))
+	for again := v != nil; again; again = t.chance(30) {
+		draft := txn.Reopened(v, strconv.FormatInt(v.QueueOffset(), 10), "")
+		b := &shard.Batch{Proposal: m.shard.HandleProposal(q, v.QueueOffset()), Done: func(*shard.Batch) { t.requests.done(m) }}
+		b.Put(shard.Item{Queue: m.queueOf(txn.HalfTopic)}, &draft)
 		t.requests.add(m)
-		m.shard.Submit(&shard.Batch{
-			Proposal: m.shard.CheckProposal(entry.TxnCheck{Offset: h.Offset, Times: h.Checks + 1, Group: h.Group}),
-			Done: func(b *shard.Batch) {
-				t.requests.done(m)
-				if b.Err == nil {
-					t.onCheck(m, &h)
-				}
-			},
-		})
+		m.shard.Submit(b)
 	}
 }
 

@@ -14,13 +14,14 @@ import (
 // txnLog is a simple model of transactions, built from the log alone. A half message is open until exactly
 // one end record decides it. A message reaches its destination topic only in the entry that commits it.
 type txnLog struct {
-	t       *txns
-	halves  []*loggedHalf // by offset
-	copies  map[string]int
-	counts  txn.Counts
-	ended   []*loggedHalf // ended by the current entry; copy not seen yet
-	asks    []txn.Half    // state of each checked transaction before its check
-	skipped int           // number of leading halves known to be decided
+	t         *txns
+	halves    []*loggedHalf // by offset
+	copies    map[string]int
+	discarded map[string]string // the IDs of the discarded messages that have not been reopened, by their offset
+	counts    txn.Counts
+	ended     []*loggedHalf // ended by the current entry; copy not seen yet
+	asks      []txn.Half    // state of each checked transaction before its check
+	skipped   int           // number of leading halves known to be decided
 }
 
 type loggedHalf struct {
@@ -33,7 +34,9 @@ type loggedHalf struct {
 	at       int64
 }
 
-func (l *txnLog) init(t *txns) { *l = txnLog{t: t, copies: map[string]int{}} }
+func (l *txnLog) init(t *txns) {
+	*l = txnLog{t: t, copies: map[string]int{}, discarded: map[string]string{}}
+}
 
 func (l *txnLog) find(offset int64) *loggedHalf {
 	if offset < 0 || offset >= int64(len(l.halves)) {
@@ -105,8 +108,13 @@ func (l *txnLog) count(d entry.TxnDecision) *int64 {
 
 func (l *txnLog) check(c *entry.TxnCheck) error {
 	h := l.find(c.Offset)
-	if h == nil || h.decision != 0 || c.Times != h.Checks+1 || c.Group != h.Group {
+	isMissed := c.Client == ""
+	if h == nil || h.decision != 0 || c.Group != h.Group || isMissed && c.Times != entry.UncountedCheck || !isMissed && c.Times != h.Checks+1 {
 		return fmt.Errorf("check %d of half message %d, of group %s: %+v", c.Times, c.Offset, c.Group, h)
+	}
+	if isMissed {
+		l.t.w.covered(ChecksMissed)
+		return nil
 	}
 	h.Checks, h.LastCheckMillis = c.Times, c.AtMillis
 	l.counts.ChecksAsked++
@@ -137,13 +145,8 @@ func (t *txns) message(id string, v message.View) (known bool, err error) {
 func (l *txnLog) open(id string, v message.View) error {
 	h := &loggedHalf{Half: txn.HalfOf(v), id: id, content: contentOf(v),
 		queue: string(message.Property(v.Properties(), message.PropRealQueueID))}
-	a := l.t.sent[id]
-	if a == nil || h.Group != a.group || h.ImmunityMillis != a.immunity*1000 {
-		return fmt.Errorf("half message %s is stored as %+v, which no producer sent", id, h)
-	}
-	l.copies[id]++
-	if l.copies[id] > a.tries {
-		return fmt.Errorf("half message %s is stored %d times and was sent %d times", id, l.copies[id], a.tries)
+	if err := l.account(h, string(message.Property(v.Properties(), message.PropResentFrom))); err != nil {
+		return err
 	}
 	if h.Offset != int64(len(l.halves)) {
 		return fmt.Errorf("half message %s has offset %d, want %d", id, h.Offset, len(l.halves))
@@ -151,6 +154,27 @@ func (l *txnLog) open(id string, v message.View) error {
 	l.halves = append(l.halves, h)
 	l.counts.Put++
 	l.counts.Open++
+	return nil
+}
+
+// account checks that a producer has sent a half message, or that it is the only one for the discarded message at an offset.
+func (l *txnLog) account(h *loggedHalf, reopens string) error {
+	if reopens != "" {
+		if l.discarded[reopens] != h.id {
+			return fmt.Errorf("half message %s reopens the discarded message %s, which is not waiting for that", h.id, reopens)
+		}
+		delete(l.discarded, reopens)
+		l.t.w.covered(Reopened)
+		return nil
+	}
+	a := l.t.sent[h.id]
+	if a == nil || h.Group != a.group || h.ImmunityMillis != a.immunity*1000 {
+		return fmt.Errorf("half message %s is stored as %+v, which no producer sent", h.id, h)
+	}
+	l.copies[h.id]++
+	if l.copies[h.id] > a.tries {
+		return fmt.Errorf("half message %s is stored %d times and was sent %d times", h.id, l.copies[h.id], a.tries)
+	}
 	return nil
 }
 
@@ -177,6 +201,9 @@ func (l *txnLog) delivered(id string, v message.View) error {
 	}
 	if (h.decision == entry.TxnDiscarded) != (string(v.Topic()) == txn.DiscardTopic) {
 		return fmt.Errorf("%s, ended with %d, is stored in topic %s", id, h.decision, v.Topic())
+	}
+	if h.decision == entry.TxnDiscarded {
+		l.discarded[fmt.Sprint(v.QueueOffset())] = id
 	}
 	run := v.Properties()
 	hidden := message.Property(run, message.PropRealTopic) != nil

@@ -79,6 +79,7 @@ type world struct {
 	mix        mix
 	deletions  deletions
 	machines   []machine
+	unfinished *unfinished // nil unless the focus is FocusUnfinished
 	dedup      *deduplication
 	processes  []func() // each stops one
 	newestTerm uint64   // that has had a leader
@@ -224,7 +225,7 @@ func Run(c Config) (result Result) {
 	if w.has(FocusKeep) {
 		c.Faults = 30 * time.Second
 	}
-	if c.Focus == FocusKeep {
+	if c.Focus == FocusKeep || c.Focus == FocusUnfinished {
 		c.Faults = time.Minute
 	}
 	if c.Focus == FocusSnapshots {

@@ -274,8 +274,8 @@ half-message-old.summary:
   en: "The oldest half message {ended:tense|has|had} waited {value:duration} for its producer's decision (threshold {threshold:duration})"
   zh: "最早的半消息等待生产者提交或回滚已有 {value:duration}（阈值 {threshold:duration}）"
 half-message-old.meaning:
-  en: "Its producers are gone or do not respond to transaction checks. The message is not delivered and will eventually be discarded."
-  zh: "生产者已下线，或不响应 Broker 的事务回查。该消息不会被投递，最终会被丢弃。"
+  en: "Its producers are gone or do not respond to transaction checks. The message is not delivered until the transaction is committed."
+  zh: "生产者已下线，或不响应 Broker 的事务回查。事务提交之前，该消息不会被投递。"
 half-message-old.first-step:
   en: "Find the producer group on the Transactions page. Check that one of its producers runs, and what its transaction checker answers."
   zh: "在事务页面查看是哪个生产者组，确认它有生产者在运行，并检查事务回查的返回值。"
@@ -287,11 +287,11 @@ transaction-given-up.summary:
   en: "{value:count|half message was|half messages were} discarded in the last 15 min (threshold {threshold:number})"
   zh: "最近 15 分钟内丢弃了 {value:number} 条半消息（阈值 {threshold:number}）"
 transaction-given-up.meaning:
-  en: "No producer decided these transactions within the allowed number of checks. The messages will not be delivered."
-  zh: "回查次数已用完，生产者仍未提交或回滚，这些消息不会被投递。"
+  en: "No producer decided these transactions within the allowed number of checks, or within the retention. The messages are not delivered unless you act."
+  zh: "回查次数已用完或已超过保留时间，生产者仍未提交或回滚。如不处理，这些消息不会被投递。"
 transaction-given-up.first-step:
-  en: "Find them on the Transactions page, and check with the producers' owner which ones should have been sent."
-  zh: "在事务页面的“已丢弃”列表中找到它们，并向生产者的负责人确认哪些本应发送。"
+  en: "Find them on the Transactions page. Once their producers work again, have them checked again there, or commit them yourself."
+  zh: "在事务页面的“已丢弃”列表中找到它们。生产者恢复后，可在该页面重新回查，或手动提交。"
 
 scheduled-late.title:
   en: "Scheduled messages are late"
@@ -537,14 +537,14 @@ deleted-early.title:
   en: "Messages are deleted before their time"
   zh: "消息被提前删除"
 deleted-early.summary:
-  en: "{node_id} deleted messages early because log.keepBytes was reached"
-  zh: "{node_id} 已达到 log.keepBytes，消息被提前删除"
+  en: "{node_id} deleted messages early for lack of space"
+  zh: "{node_id} 空间不足，消息被提前删除"
 deleted-early.meaning:
-  en: "The retention times do not fit in the size limit. Consumers that are behind can lose messages, and replays reach less far back."
-  zh: "容量上限不足以满足保留时间。落后的消费者可能丢失消息，可重放的时间范围也会缩短。"
+  en: "The log has reached log.keepBytes, or the disk has no space for the backlogs and dead letters that have outlived the retention. Consumers that are behind can lose messages, and replays reach less far back."
+  zh: "日志已达到 log.keepBytes，或磁盘已容纳不下超过保留时间的堆积和死信。落后的消费者可能丢失消息，可重放的时间范围也会缩短。"
 deleted-early.first-step:
-  en: "Raise log.keepBytes, or shorten the retention of the largest topics so that it fits."
-  zh: "请调大 log.keepBytes，或缩短占用空间最多的主题的保留时间。"
+  en: "Add disk space, raise log.keepBytes if it is set, or shorten the retention of the largest topics. Let groups that are far behind catch up, or mark them as unused."
+  zh: "请扩容磁盘、调大 log.keepBytes（如已设置），或缩短占用空间最多的主题的保留时间。让严重落后的消费组追上进度，或将其标记为未使用。"
 
 clock-jumped.title:
   en: "A node's clock jumped"
@@ -735,8 +735,8 @@ add-consumers:
   en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}. If processing slowed down, find out why first. If only arrivals rose, add up to {free:count|consumer|consumers}."
   zh: "{consumers} 个消费者分担 {queues} 个队列。如果处理变慢，请先查明原因；如果只是流量上升，最多可再增加 {free} 个消费者。"
 add-queues:
-  en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}, so one more would get none. If processing slowed down, find out why first. If only arrivals rose, add queues and then consumers."
-  zh: "{consumers} 个消费者分担 {queues} 个队列，再增加消费者也分不到队列。如果处理变慢，请先查明原因；如果只是流量上升，请先增加队列，再增加消费者。"
+  en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}, so one more would get none. If processing slowed down, find out why first. If only arrivals rose, add queues and then consumers. If the order matters, add them only once the backlog is gone, because keys move to other queues."
+  zh: "{consumers} 个消费者分担 {queues} 个队列，再增加消费者也分不到队列。如果处理变慢，请先查明原因；如果只是流量上升，请先增加队列，再增加消费者。如果需要保序，请等堆积消费完再增加，因为 Key 会改发到其他队列。"
 
 # Titles of the alerts that findings raise, by the code of the finding's title.
 episode.offline: {en: "A consumer group with a backlog has no consumers", zh: "有堆积的消费组没有消费者"}

@@ -297,11 +297,11 @@ messages-missing.next:
   en: "In a cluster, the replica repairs itself once all other nodes are up. On a single node, stop it and run contrail log salvage, or restore a backup. If a group is blocked by messages that could not be salvaged, skip them with contrail group reset-offset."
   zh: "在集群中，其他节点全部在线后，该副本会自动修复。单节点请先停止节点，再运行 contrail log salvage，或从备份恢复。如果消费者组被无法恢复的消息阻塞，请用 contrail group reset-offset 重置消费位点以跳过这些消息。"
 deleted-early:
-  en: "Messages of {topic} were deleted before their time, because log.keepBytes was reached on {node}."
-  zh: "{node} 已达到 log.keepBytes，{topic} 的消息被提前删除。"
+  en: "Messages of {topic} were deleted before their time, for lack of space on {node}."
+  zh: "{node} 空间不足，{topic} 的消息被提前删除。"
 deleted-early.next:
-  en: "Raise log.keepBytes, or shorten the retention of the largest topics so that it fits."
-  zh: "请调大 log.keepBytes，或缩短占用空间最多的主题的保留时间。"
+  en: "Add disk space, raise log.keepBytes if it is set, or shorten the retention of the largest topics. Let groups that are far behind catch up, or mark them as unused."
+  zh: "请扩容磁盘、调大 log.keepBytes（如已设置），或缩短占用空间最多的主题的保留时间。让严重落后的消费组追上进度，或将其标记为未使用。"
 clock-differs:
   en: "The clock of {node} is {by:duration} off from the other nodes', so it leads only if no other node can."
   zh: "{node} 的时钟与其他节点相差 {by:duration}，仅在其他节点都无法担任时才会成为主节点。"
@@ -520,6 +520,18 @@ topic-only-here:
 topic-only-here.next:
   en: "Run contrail topic set {topic} --extend-to {meta}."
   zh: "请运行 contrail topic set {topic} --extend-to {meta}。"
+ordered-backlog:
+  en: "Keys of {topic} would move to other queues, and could overtake the {messages:count|message|messages} that ordered consumers have left."
+  zh: "{topic} 的 Key 会改发到其他队列，可能先于顺序消费者尚未处理的 {messages:number} 条消息被消费。"
+ordered-backlog.next:
+  en: "Stop its producers and let the consumers catch up, or add --force to accept that."
+  zh: "请先停止其生产者并等待消费者消费完，或加上 --force 接受乱序。"
+ordered-sends:
+  en: "Keys of {topic} would move to other queues while producers are sending to ordered consumers."
+  zh: "生产者仍在向顺序消费者发送消息，此时 {topic} 的 Key 会改发到其他队列。"
+ordered-sends.next:
+  en: "Stop its producers and let the consumers catch up, or add --force to accept that."
+  zh: "请先停止其生产者并等待消费者消费完，或加上 --force 接受乱序。"
 topics-unknown:
   en: "The topics and consumer groups of {group} are unknown, because none of its replicas responds."
   zh: "{group} 没有副本响应，无法得知它的主题和消费组。"

@@ -116,8 +116,8 @@ retained-dropped:
   en: "{letters:count|message|messages} with a longer retention, up to segment {segment}, {letters:plural|was|were} deleted early: such messages take {bytes:bytes}, and the limit is {limit:bytes} (half of log.keepBytes)"
   zh: "截至日志段 {segment} 的 {letters:number} 条保留时间更长的消息被提前删除：此类消息占用 {bytes:bytes}，上限为 {limit:bytes}（log.keepBytes 的一半）"
 deleted-early:
-  en: "{messages:count|message was|messages were} deleted early, because log.keepBytes was reached"
-  zh: "已达到 log.keepBytes，{messages:number} 条消息被提前删除"
+  en: "{messages:count|message was|messages were} deleted early, because log.keepBytes was reached or the disk had no space for unfinished work"
+  zh: "已达到 log.keepBytes 或磁盘容纳不下未完成的消息，{messages:number} 条消息被提前删除"
 deletion-waits:
   en: "the log has a gap of {gap}: nothing is deleted by age for {duration}, in case the clock is wrong"
   zh: "日志中有 {gap} 的时间空档：为防止时钟有误，{duration} 内不会按时间删除消息"

@@ -288,8 +288,8 @@ cluster-retention-shortened:
   en: "At {changeAt:time}, {changeBy} shortened the cluster's retention, which applies to {changeTopic}, from {keptFor:duration} to {keepFor:duration}."
   zh: "{changeBy} 在 {changeAt:time} 将集群的保留时间从 {keptFor:duration}缩短为 {keepFor:duration}，{changeTopic} 使用该保留时间。"
 size-limit:
-  en: "The log reached its size limit (log.keepBytes), so messages of {changeTopic} were deleted before their retention ended."
-  zh: "日志已达到容量上限（log.keepBytes），{changeTopic} 的消息在保留时间结束前被删除。"
+  en: "The log reached its size limit (log.keepBytes), or the disk had no space for unfinished work, so messages of {changeTopic} were deleted before their time."
+  zh: "日志已达到容量上限（log.keepBytes），或磁盘容纳不下未完成的消息，{changeTopic} 的消息被提前删除。"
 wrong-time-unit:
   en: "The delivery times {ended:tense|are|were} decades in the past. The producer may be passing seconds, or a delay, where a Unix time in milliseconds is expected."
   zh: "投递时间在几十年前。该参数应为毫秒级 Unix 时间，生产者可能传入了秒或延迟时长。"
@@ -642,8 +642,8 @@ restore-retention:
   en: "If the change was not intended, restore the retention. The deleted messages do not come back, so their producers must send them again."
   zh: "如果这次变更不是有意的，请恢复保留时间。已删除的消息无法找回，需要由生产者重新发送。"
 raise-size-limit:
-  en: "Raise the size limit with contrail cluster retention, if the disks have free space. The deleted messages do not come back, so their producers must send them again."
-  zh: "如果磁盘还有空间，请用 contrail cluster retention 提高容量上限。已删除的消息无法找回，需要由生产者重新发送。"
+  en: "Add disk space, or raise the size limit with contrail cluster retention if the disks have some. The deleted messages do not come back, so their producers must send them again."
+  zh: "请扩容磁盘；如果磁盘还有空间，请用 contrail cluster retention 提高容量上限。已删除的消息无法找回，需要由生产者重新发送。"
 check-subscription:
   en: "Check whether the group was meant to stop reading that topic. If it was, mark this problem as normal."
   zh: "确认该组是否本应停止消费这个主题。如果是，请将此问题标记为正常。"
@@ -678,8 +678,8 @@ compare-messages:
   en: "Compare the new messages with earlier ones."
   zh: "对比新消息与之前的消息。"
 start-producer:
-  en: "Start a producer of {producer} before the transactions are discarded."
-  zh: "在事务被丢弃之前，启动 {producer} 的生产者。"
+  en: "Start a producer of {producer}. The transactions wait for it until the retention ends."
+  zh: "请启动 {producer} 的生产者。这些事务会一直等待，直到保留时间结束。"
 align-subscriptions:
   en: "If another service has joined the group, give it a group of its own. Otherwise finish or revert the rollout. Until then, messages may be skipped."
   zh: "如果有其他服务加入了该消费组，请让它使用单独的组；否则请完成或回滚本次发布。在此之前，消息可能被跳过。"
@@ -877,6 +877,18 @@ lookups-incomplete:
 topic-correct:
   en: "Correct the name in the clients, or create the topic with 'contrail topic create'."
   zh: "请更正客户端中的主题名，或用 'contrail topic create' 创建该主题。"
+topic-unread:
+  en: "{topic}: a send created this topic, and no consumer group reads its {messages:count|message|messages}."
+  zh: "{topic}：该主题由发送自动创建，没有消费组消费其中的 {messages:number} 条消息。"
+unread-last:
+  en: "The newest was stored at {last:time}. No group has an offset in the topic or a connected consumer of it."
+  zh: "最新一条存储于 {last:time}。没有消费组在该主题上有消费位点或在线的消费者。"
+unread-more:
+  en: "More topics may be in the same state."
+  zh: "可能还有其他主题处于相同状态。"
+unread-correct:
+  en: "Check the topic's name in its producer and its consumer. If the producer's is wrong, send these messages again before they expire. If they need no consumer, delete the topic or give it a retention of its own."
+  zh: "请核对生产者和消费者使用的主题名。如果生产者写错了，请在这些消息过期前重新发送。如果它们不需要消费，请删除该主题，或为其单独设置保留时间。"
 more-topics-missing:
   en: "Clients have requested at least {unlisted:count|more topic that does|more topics that do} not exist."
   zh: "客户端还查询了至少 {unlisted:number} 个不存在的主题。"

@@ -207,8 +207,8 @@ step.undecided:
   en: "Check that a producer of the group is online and that its transaction checker returns a result."
   zh: "请确认生产者组有在线的生产者，且事务回查能返回明确结果。"
 step.discarded:
-  en: "Check the local transaction, and send the message again if it was committed."
-  zh: "请核对本地事务；如已提交，请重新发送该消息。"
+  en: "Have it checked again on the Transactions page or with contrail txn check, or commit it there if its local transaction was committed."
+  zh: "请在事务页面或用 contrail txn check 重新回查；如果本地事务已提交，也可以直接手动提交。"
 step.members-differ:
   en: "Give all consumers of the group the same subscription, then reset the offsets."
   zh: "请统一组内所有消费者的订阅关系，然后重置消费位点。"

@@ -227,8 +227,8 @@ lost.transactions-undecided:
   en: "At least {count:count|transaction was|transactions were} discarded without a decision."
   zh: "至少 {count:number} 个事务因没有结果而被丢弃。"
 left.transactions-undecided:
-  en: "Find the discarded transactions on the Transactions page, and check with their producers which should have been delivered."
-  zh: "请在事务页面找到被丢弃的事务，并与生产者确认哪些本应投递。"
+  en: "Find the discarded transactions on the Transactions page, and have them checked again or commit them."
+  zh: "请在事务页面找到被丢弃的事务，然后重新回查或手动提交。"
 lost.sends-rejected:
   en: "The broker rejected at least {count:count|send|sends}."
   zh: "Broker 至少拒绝了 {count:number} 次发送。"

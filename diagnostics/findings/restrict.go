@@ -70,7 +70,7 @@ func (f *Finding) restrict(v inspect.Visibility) bool {
 	if f.isAboutStep() && len(topics) < len(f.Topics) { // even the hidden step's existence must not show
 		return false
 	}
-	if similar := f.Values["similar"]; f.Code == TopicMissing && !v.SeesTopic(similar) {
+	if similar := f.Values["similar"]; (f.Code == TopicMissing || f.Code == TopicUnread) && !v.SeesTopic(similar) {
 		f.hideSimilar()
 	}
 	f.Application = RestrictApplication(f.Application, v)

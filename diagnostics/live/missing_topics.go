@@ -78,8 +78,10 @@ func (m *MissingTopics) Run(ctx context.Context, hasConsole bool) {
 	}
 }
 
-// Refresh makes new findings from the failed lookups of all nodes.
-func (m *MissingTopics) Refresh() { m.findings.Store(new(m.find())) }
+// Refresh makes new findings from the failed lookups of all nodes, and from the topics that sends have created instead.
+func (m *MissingTopics) Refresh() {
+	m.findings.Store(new(append(m.find(), m.findUnread(time.Now())...)))
+}
 
 // logOverdue logs each overdue topic once for as long as this node remembers it.
 func (m *MissingTopics) logOverdue() {
@@ -149,7 +151,9 @@ func (m *MissingTopics) Findings() []findings.Finding {
 	if found == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(*found), func(f findings.Finding) bool { return slices.ContainsFunc(f.Topics, m.hasTopic) })
+	return slices.DeleteFunc(slices.Clone(*found), func(f findings.Finding) bool {
+		return f.Code == findings.TopicMissing && slices.ContainsFunc(f.Topics, m.hasTopic)
+	})
 }
 
 // Explain implements server.Options.MissingTopic.

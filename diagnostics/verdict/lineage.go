@@ -105,7 +105,7 @@ func (s *Send) lineage(nowMillis int64) (copies []Copy) {
 		case m.Parked():
 			c.To, c.State = m.RealTopic, waitState(life, i, nowMillis)
 		case m.Timing == trail.TimingHalf:
-			c.To, c.State = m.RealTopic, halfState(life)
+			c.To, c.State = m.RealTopic, halfState(life, m)
 		}
 		open := c.State == CopyWaits || c.State == CopyOverdue || c.State == CopyUndecided
 		switch removal := life.Coverage.Removals.Of(m.Broker); {
@@ -129,6 +129,8 @@ func roleOf(m *trail.Message) string {
 		return RoleDead
 	case m.Replay() != "":
 		return RoleReplayed
+	case m.Timing == trail.TimingHalf:
+		return RoleHalf
 	case m.ResentFrom != "":
 		return RoleResent
 	case m.Owner() != "":
@@ -137,8 +139,6 @@ func roleOf(m *trail.Message) string {
 		return RoleScheduled
 	case m.Timing == trail.TimingFired:
 		return RoleFired
-	case m.Timing == trail.TimingHalf:
-		return RoleHalf
 	case m.Timing == trail.TimingDiscarded:
 		return RoleDiscarded
 	case m.Committed():
@@ -201,9 +201,9 @@ func waitState(life *trail.Lifecycle, i int, nowMillis int64) string {
 var halfStates = map[string]string{trail.StepCommit: CopyCommitted, trail.StepRollback: CopyRolledBack,
 	trail.StepDiscard: CopyDiscarded}
 
-// halfState returns the state of the half message.
-func halfState(life *trail.Lifecycle) string {
-	if end := endOf(life); end != nil {
+// halfState returns the state of a half message.
+func halfState(life *trail.Lifecycle, m *trail.Message) string {
+	if end := endOfHalf(life, m); end != nil {
 		return halfStates[end.Name]
 	}
 	return CopyUndecided

@@ -90,7 +90,7 @@ func (f *facts) outlook(x *fate.Fate) string {
 	switch {
 	case popped && unordered && int64(f.m.ReconsumeTimes) >= limit:
 		return outlookDeadLetter
-	case popped && int64(x.Deliveries) > limit: // an ordered queue delivers the same copy again
+	case popped && int64(x.Deliveries) > limit && !f.g.RetriesWithoutLimit: // an ordered queue delivers the same copy again
 		return outlookExhausted
 	case !f.g.Online:
 		return outlookOffline

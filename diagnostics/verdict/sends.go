@@ -140,6 +140,8 @@ func (s *Send) canProduce(m *trail.Message) bool {
 		return true
 	case m.Timing == trail.TimingFired || m.Timing == trail.TimingRolled:
 		return base.Parked() && sameWait(base, m)
+	case m.Timing == trail.TimingHalf: // only if it continues a discarded transaction
+		return m.ResentFrom != "" && base.Timing == trail.TimingDiscarded && sameWait(base, m)
 	case m.Committed() || m.Timing == trail.TimingDiscarded:
 		return base.TransactionTiming() != "" && sameWait(base, m) && s.life.DroppedCommit(base) == nil
 	}

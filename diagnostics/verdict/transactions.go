@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -70,9 +71,9 @@ func endEvidence(s *trail.Step) Evidence {
 		"checked", choose(s.Detail == "check", "after-check", "none"))
 }
 
-// halfOf returns the half message among the copies, or nil.
+// halfOf returns the half message among the copies, or nil. If a discarded transaction was reopened, that is the newest one.
 func halfOf(life *trail.Lifecycle) *trail.Message {
-	for i := range life.Messages {
+	for i := range slices.Backward(life.Messages) {
 		if m := &life.Messages[i]; m.Timing == trail.TimingHalf {
 			return m
 		}
@@ -83,8 +84,10 @@ func halfOf(life *trail.Lifecycle) *trail.Message {
 func isOf(s *trail.Step, m *trail.Message) bool { return s.Place == m.Position && s.Broker == m.Broker }
 
 // endOf returns the step that ended the transaction, or nil if it is open or there is none.
-func endOf(life *trail.Lifecycle) *trail.Step {
-	h := halfOf(life)
+func endOf(life *trail.Lifecycle) *trail.Step { return endOfHalf(life, halfOf(life)) }
+
+// endOfHalf is like endOf for one half message, which may be nil.
+func endOfHalf(life *trail.Lifecycle, h *trail.Message) *trail.Step {
 	for i := range life.Steps {
 		s := &life.Steps[i]
 		if h != nil && isOf(s, h) &&

@@ -41,7 +41,7 @@ func (d *Deriver) timing(o entry.Origin) {
 	if m.OriginTopic != "" && m.Owner() == "" && !trail.IsParkingTopic(m.Topic) {
 		m.OriginTopic = "" // a consumer forwarded a retry along with its properties
 	}
-	if m.ReconsumeTimes > 0 || m.Owner() == "" || m.Dead() {
+	if !m.MayBeResent() {
 		m.ResentFrom, m.ResentBy, m.ResentChange = "", "", "" // later retries inherit these properties from the resent copy
 	}
 	switch {

@@ -112,6 +112,12 @@ func (m *Message) ResolvePopGroup() {
 	}
 }
 
+// MayBeResent reports whether the copy can be a resent dead letter or a reopened transaction. Any other copy has merely inherited
+// the properties of one.
+func (m *Message) MayBeResent() bool {
+	return m.Topic == HalfTopic || m.ReconsumeTimes == 0 && m.Owner() != "" && !m.Dead()
+}
+
 // TransactionTiming returns the timing of a copy in HalfTopic or DiscardTopic, and "" for other copies.
 func (m *Message) TransactionTiming() string {
 	switch {

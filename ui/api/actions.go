@@ -81,6 +81,12 @@ type ResendChanged struct {
 	Remove     []string          `json:"remove,omitempty"`       // names of properties to remove
 }
 
+// MarkLetters is a request to mark dead letters as handled, so that they expire with the other messages.
+type MarkLetters struct {
+	Broker  string  `json:"broker"`  // broker group name
+	Offsets []int64 `json:"offsets"` // offsets in the dead-letter queue; up to 10,000
+}
+
 // Outcomes of a ResentLetter, in addition to those of inspect.Resent (resent, already and missing).
 const (
 	LetterRefused  = "refused"
@@ -179,7 +185,7 @@ type DecideTransaction struct {
 	Broker   string `json:"broker"`           // broker group name
 	Offset   int64  `json:"halfOffset"`       // offset in the queue of half messages
 	Position int64  `json:"position"`         // log position of the half message
-	Decision string `json:"decision"`         // commit or rollback
+	Decision string `json:"decision"`         // commit, rollback, or check for a discarded transaction
 	Reason   string `json:"reason,omitempty"` // explanation to write to the node's log
 }
 

@@ -66,6 +66,14 @@ func (c Operator) Resend(group string, l api.LetterRef, change *inspect.LetterCh
 	return admin.ResendLetter(g, group, l.Offset, admin.Resend{Again: again, By: by, Change: change})
 }
 
+func (c Operator) MarkLetters(group string, m *api.MarkLetters) error {
+	g, err := c.groupNamed(m.Broker)
+	if err != nil {
+		return err
+	}
+	return admin.MarkLetters(g, group, m.Offsets, c.Actor())
+}
+
 func (c Operator) PlanReset(group, topic string, queue int32, millis, offset int64) (targets []api.ResetPlace,
 	err error) {
 	groups, err := c.Groups(nil)
@@ -151,8 +159,8 @@ func (c Operator) Send(topic string, m *api.SendMessage) (api.SentMessage, error
 		RecallHandle: s.RecallHandle}, err
 }
 
-func (c Operator) Transactions(group string, limit int) inspect.TransactionList {
-	return c.Broker.InspectTransactions(group, limit)
+func (c Operator) Transactions(q inspect.TransactionQuery) inspect.TransactionList {
+	return c.Broker.InspectTransactions(q)
 }
 
 func (c Operator) Decide(d *api.DecideTransaction) error {

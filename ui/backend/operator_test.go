@@ -8,6 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/cluster/view"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
@@ -85,7 +86,7 @@ func TestConsoleMessageActions(t *testing.T) {
 		t.Errorf("invalid handle: got %v, want an invalid parameter error", err)
 	}
 	admintest.SendWith(t, svc, "orders", "PGROUP", "bank", "TRAN_MSG", "true")
-	h := o.Transactions("bank", 10).Halves[0]
+	h := o.Transactions(inspect.TransactionQuery{Group: "bank", Limit: 10}).Halves[0]
 	d := api.DecideTransaction{Broker: h.Broker, Offset: h.Offset, Position: h.Position, Decision: "commit"}
 	if err := o.Decide(&d); err != nil {
 		t.Fatal(err)

@@ -126,14 +126,18 @@ func (f *fakeOperator) Send(topic string, m *api.SendMessage) (api.SentMessage, 
 		f.record("send %s %q %s %s %d", topic, m.Body, m.Keys, m.Tag, m.DelayMillis)
 }
 
-func (f *fakeOperator) Transactions(group string, limit int) (list inspect.TransactionList) {
-	for _, h := range f.halves[:min(limit, len(f.halves))] {
-		if group == "" || h.Group == group {
+func (f *fakeOperator) Transactions(q inspect.TransactionQuery) (list inspect.TransactionList) {
+	for _, h := range f.halves[:min(q.Limit, len(f.halves))] {
+		if (q.Group == "" || h.Group == q.Group) && h.Discarded == q.Discarded {
 			list.Halves = append(list.Halves, h)
 		}
 	}
 	list.Open = int64(len(f.halves))
 	return list
+}
+
+func (f *fakeOperator) MarkLetters(group string, m *api.MarkLetters) error {
+	return f.record("mark %s %s %v", group, m.Broker, m.Offsets)
 }
 
 func (f *fakeOperator) Decide(d *api.DecideTransaction) error {

@@ -64,6 +64,9 @@ const (
 	AskNoSibling             // a send is checked only in its own broker group
 	TrustIdentity            // a send with a known identity is dropped whatever its content
 	ForgetBusyKeys           // a new leader overlooks the keys that have a message in flight
+	CountMissedCheck         // a transaction's check counts although no producer receives it
+	DropUnfinished           // unfinished work is deleted with the other messages
+	StartAtEnd               // a new group skips the messages that were sent after its creation
 )
 
 // Bugs after a forced promotion.

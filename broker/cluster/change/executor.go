@@ -83,7 +83,9 @@ type Options struct {
 	HasStandby bool
 	// Features are asked before a broker group is retired or removed, in addition to those in the group's own service.
 	Features []inspect.Feature
-	Describe func(*inspect.Obstacle) // fills in the English texts
+	// MovedKeys, if not nil, returns the obstacles to moving the keys of a broker group's topics, as retiring it does.
+	MovedKeys func(group string) []inspect.Obstacle
+	Describe  func(*inspect.Obstacle) // fills in the English texts
 	// FinishTrail, if not nil, returns once the trail has all of a broker group's records so far. If the group is frozen, it notes in the
 	// trail that nothing follows as long as the topology has that version.
 	FinishTrail func(ctx context.Context, group string, version uint64, frozen bool) error

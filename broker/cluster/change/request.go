@@ -138,6 +138,11 @@ func (e *Executor) check(ctx context.Context, c inspect.ClusterChange) (plan.Dec
 		}
 		goal.Objections = ask(e.Features, &inspect.Removal{Group: c.Group, Now: e.host.Now()})
 	}
+	_, isRetired := e.store.Current().Retired[c.Group]
+	movesKeys := c.Kind == inspect.RetireGroup && !isRetired || c.Kind == inspect.UnretireGroup && isRetired
+	if movesKeys && !c.Force && e.MovedKeys != nil {
+		goal.Objections = append(goal.Objections, plan.Bounded(e.MovedKeys(c.Group))...)
+	}
 	for {
 		switch d := plan.Next(e.Observe(), goal); d.Step.Action {
 		case plan.Survey:

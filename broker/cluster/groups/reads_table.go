@@ -12,7 +12,8 @@ import (
 // Args holds the arguments of a Read. Each read uses some of them.
 type Args struct {
 	Topic, Group, Key string
-	Addr              string // of a client
+	Addr              string   // of a client
+	Topics            []string `json:",omitempty"`
 	Unique            bool
 	Queue             int32
 	From, To          int64 // offsets, log positions or times in Unix ms
@@ -70,13 +71,22 @@ var (
 		return b.Svc.Schedule.List(a.Limit)
 	})
 	ReadTransactions = NewRead("transactions", func(_ context.Context, b *Replica, a Args) (inspect.TransactionList, *service.Error) {
-		return b.Svc.Transactions.List(a.Group, a.Limit), nil
+		return b.Svc.Transactions.List(inspect.TransactionQuery{Group: a.Group, Limit: a.Limit}), nil
+	})
+	ReadAutomaticTopics = NewRead("automatic-topics", func(_ context.Context, b *Replica, _ Args) ([]string, *service.Error) {
+		return b.Svc.Inspect.AutomaticTopics(), nil
+	})
+	ReadOrderRisks = NewRead("order-risks", func(_ context.Context, b *Replica, a Args) ([]inspect.OrderRisk, *service.Error) {
+		return b.Svc.OrderRisks(a.Topics...), nil
+	})
+	ReadDiscarded = NewRead("discarded-transactions", func(_ context.Context, b *Replica, a Args) (inspect.TransactionList, *service.Error) {
+		return b.Svc.Transactions.List(inspect.TransactionQuery{Group: a.Group, Discarded: true, Limit: a.Limit}), nil
 	})
 	ReadDeadLetters = NewRead("dead-letters", func(_ context.Context, b *Replica, a Args) (inspect.DeadLetterList, *service.Error) {
 		return b.Svc.DeadLetters.List(a.Group, a.From, a.Limit)
 	})
 	ReadDeletesAt = NewRead("deletes-at", func(_ context.Context, b *Replica, a Args) (int64, *service.Error) {
-		return b.Svc.Inspect.DeletesAt(a.Topic, a.From), nil
+		return b.Svc.Inspect.DeletesAt(a.Group, a.Topic, a.From), nil
 	})
 	ReadSpans = NewRead("spans", func(_ context.Context, b *Replica, a Args) ([]inspect.QueueSpan, *service.Error) {
 		spans, err := b.Svc.Inspect.StoredBetween(a.Topic, a.From, a.To)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/message"
 )
 
 // siblings implements shard.Siblings for one broker group.
@@ -109,7 +111,44 @@ func (s siblings) EnsureTopic(broker string, t catalog.Topic) error {
 	return admin.PutTopic(&to, t, admin.Queues{}, rpc.Field{Name: "by", Value: "a first send to " + s.name})
 }
 
+// OrderRisks implements service.SiblingOrder.
+func (s siblings) OrderRisks(topic string) []inspect.OrderRisk {
+	hasTopic := func(b *Replica) bool { _, ok := b.Catalog().Topic(topic); return ok }
+	if !slices.ContainsFunc(s.set.All(), hasTopic) {
+		return nil
+	}
+	return slices.Concat(ReadOrderRisks.FromAll(s.set, Args{Topics: []string{topic}})...)
+}
+
+// MovedKeys returns the obstacles to retiring a broker group, or to undoing that: its topics in which an ordered consumer could
+// notice that keys move.
+func (s *Set) MovedKeys(group string) (all []inspect.Obstacle) {
+	b := s.Find(group)
+	if b == nil {
+		return nil
+	}
+	var topics []string
+	for _, e := range b.Catalog().Sorted() {
+		if _, ofGroup := message.OwnerOf(e.Name); !ofGroup {
+			topics = append(topics, e.Name)
+		}
+	}
+	byTopic := map[string][]inspect.OrderRisk{}
+	for _, r := range slices.Concat(ReadOrderRisks.FromAll(s, Args{Topics: topics})...) {
+		byTopic[r.Topic] = append(byTopic[r.Topic], r)
+	}
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+		code, backlog := "ordered-sends", inspect.OrderedBacklog(byTopic[topic])
+		if backlog > 0 {
+			code = "ordered-backlog"
+		}
+		all = append(all, inspect.NewObstacle(inspect.Blocks, code, "topic", topic, "messages", backlog))
+	}
+	return all
+}
+
 var (
+	_ service.SiblingOrder    = siblings{}
 	_ service.SiblingTopics   = siblings{}
 	_ service.SiblingCatalogs = siblings{}
 	_ service.SiblingLeaders  = siblings{}

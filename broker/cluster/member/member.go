@@ -44,6 +44,7 @@ type Member struct {
 // Join starts placing the leaders of the groups that this node leads, until stop is called. The meta group's replica must be open.
 func (m *Member) Join(o change.Options) (stop func()) {
 	o.Layout, o.Log, o.Times = m.Groups.Layout, m.Groups.Log, plan.UsualTimes()
+	o.MovedKeys = m.Groups.MovedKeys
 	m.executor = change.New(host{m}, &m.Groups.Topo, o)
 	return rpc.Repeat(change.BalanceInterval, func(time.Time) {
 		if !m.Groups.Site.Standby() {

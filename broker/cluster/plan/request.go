@@ -26,6 +26,10 @@ func (r Request) next(s *State) Decision {
 	switch c.Kind {
 	case inspect.RetireGroup, inspect.RemoveGroup:
 		return r.retire(s)
+	case inspect.UnretireGroup:
+		if len(r.Objections) > 0 {
+			return Decision{Obstacles: r.Objections}
+		}
 	case inspect.DrainOf:
 		// The first replacement may have been lost after it took over some replicas, which this change would leave there.
 		first := s.Topology.Replacement(c.Node)

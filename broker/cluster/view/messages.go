@@ -67,14 +67,17 @@ func (c *Broker) InspectScheduled(limit int) (inspect.ScheduledList, error) {
 	return all, nil
 }
 
-// InspectTransactions returns the oldest open transactions of a producer group, or of all if group is "".
-func (c *Broker) InspectTransactions(group string, limit int) inspect.TransactionList {
-	all := inspect.TransactionList{Halves: []inspect.Transaction{}}
-	for _, list := range groups.ReadTransactions.FromAll(c.Groups, groups.Args{Group: group, Limit: limit}) {
+// InspectTransactions returns the oldest transactions that q selects.
+func (c *Broker) InspectTransactions(q inspect.TransactionQuery) inspect.TransactionList {
+	all, read := inspect.TransactionList{Halves: []inspect.Transaction{}}, groups.ReadTransactions
+	if q.Discarded {
+		read = groups.ReadDiscarded
+	}
+	for _, list := range read.FromAll(c.Groups, groups.Args{Group: q.Group, Limit: q.Limit}) {
 		all.Add(list)
 	}
 	slices.SortStableFunc(all.Halves, func(a, b inspect.Transaction) int { return cmp.Compare(a.Stored, b.Stored) })
-	all.Halves = all.Halves[:min(limit, len(all.Halves))]
+	all.Halves = all.Halves[:min(q.Limit, len(all.Halves))]
 	return all
 }
 
@@ -106,8 +109,8 @@ func (c *Broker) Waiting() metrics.Waiting {
 
 // DeletesAt implements server.Retention. It returns the earliest time at which any broker group
 // deletes a message stored at storedMillis.
-func (c *Broker) DeletesAt(topic string, storedMillis int64) (at int64) {
-	for _, one := range groups.ReadDeletesAt.FromAll(c.Groups, groups.Args{Topic: topic, From: storedMillis}) {
+func (c *Broker) DeletesAt(group, topic string, storedMillis int64) (at int64) {
+	for _, one := range groups.ReadDeletesAt.FromAll(c.Groups, groups.Args{Group: group, Topic: topic, From: storedMillis}) {
 		at = manage.Earlier(at, one)
 	}
 	return at

@@ -47,14 +47,33 @@ type Transaction struct {
 	Offset    int64  `json:"halfOffset"`            // offset in the queue of half messages
 	Position  int64  `json:"position"`              // position in the broker group's log
 	Stored    int64  `json:"storedAt"`              // store time, Unix ms
-	Checks    int32  `json:"checks"`                // number of transaction checks so far
+	Checks    int32  `json:"checks"`                // number of checks that a producer has received
 	LastCheck int64  `json:"lastCheckAt,omitempty"` // time of the last check, Unix ms
 	NextCheck int64  `json:"nextCheckAt"`           // time of the next check, Unix ms
 	GiveUp    bool   `json:"givenUpThen"`           // whether it will be discarded at nextCheckAt instead of checked
 	Bytes     int32  `json:"bytes"`                 // body size in bytes
+	// Whether it was discarded. The offset, position and store time are then those of the discarded message, and it has no checks.
+	Discarded bool `json:"discarded,omitempty"`
 }
 
-// TransactionList holds the oldest open transactions, and totals for all transactions.
+// A TransactionQuery selects the oldest transactions that need a decision.
+type TransactionQuery struct {
+	Group     string // producer group; "" for all
+	Discarded bool   // selects discarded transactions instead of open ones
+	Limit     int
+}
+
+// What an operator can do with a transaction.
+const (
+	DecideCommit   = "commit"
+	DecideRollback = "rollback"
+	DecideCheck    = "check" // check a discarded one with its producers again
+)
+
+// Decisions lists those.
+var Decisions = []string{DecideCommit, DecideRollback, DecideCheck}
+
+// TransactionList holds the oldest open or discarded transactions, and totals for all transactions.
 type TransactionList struct {
 	Open       int64         `json:"open"`            // number of undecided transactions
 	Begun      int64         `json:"begunTotal"`      // total number started
@@ -63,7 +82,7 @@ type TransactionList struct {
 	GivenUp    int64         `json:"givenUpTotal"`    // total number discarded after too many checks
 	Checks     int64         `json:"checksTotal"`     // total number of transaction checks
 	Halves     []Transaction `json:"halves"`          // the oldest undecided transactions
-	// Whether some may be missing, because the search for a team user's transactions stopped at its limit, or not all keys and
+	// Whether some may be missing, because the search for a team user's or for discarded transactions stopped at its limit, or not all keys and
 	// business IDs could be searched.
 	Incomplete bool `json:"incomplete,omitempty"`
 }
@@ -73,7 +92,7 @@ func (l *TransactionList) Add(o TransactionList) {
 	l.Open, l.Begun, l.Committed, l.RolledBack = l.Open+o.Open, l.Begun+o.Begun, l.Committed+o.Committed,
 		l.RolledBack+o.RolledBack
 	l.GivenUp, l.Checks = l.GivenUp+o.GivenUp, l.Checks+o.Checks
-	l.Halves = append(l.Halves, o.Halves...)
+	l.Halves, l.Incomplete = append(l.Halves, o.Halves...), l.Incomplete || o.Incomplete
 }
 
 // DeadLetter is a message in a consumer group's dead-letter queue.
@@ -95,6 +114,7 @@ type DeadLetter struct {
 	ResentBy string `json:"resentBy,omitempty"`     // who resent it
 	Change   string `json:"resentChange,omitempty"` // how the resent copy differs from it
 	Reason   string `json:"reason,omitempty"`       // failed, timeout, given-up or unblocked; absent if unknown
+	Handled  bool   `json:"handled,omitempty"`      // whether an operator has marked it as handled
 
 	// The last error that its handler reported over OTLP, with its place. Only the API sets this and the next two fields.
 	Error       string `json:"error,omitempty"`

@@ -14,8 +14,9 @@ const (
 // A TopicPreview is a topic with the previews that were requested. Older versions return none.
 type TopicPreview struct {
 	Topic
-	Expiry *TopicExpiry    `json:"expiry,omitempty"`
-	Parked *ParkedMessages `json:"parked,omitempty"`
+	Expiry     *TopicExpiry    `json:"expiry,omitempty"`
+	Parked     *ParkedMessages `json:"parked,omitempty"`
+	OrderRisks []OrderRisk     `json:"orderRisks,omitempty"`
 }
 
 // TopicExpiry describes the stored messages that a change of a topic's retention deletes at once.

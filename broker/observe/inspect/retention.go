@@ -107,7 +107,7 @@ type LostBacklog struct {
 
 // FirstDeletion returns when retention deletes the first of the queues' unacknowledged messages, or 0 if that is unknown.
 // Times are in Unix milliseconds.
-func FirstDeletion(queues []GroupQueue, deletesAt func(topic string, stored int64) int64) (first int64) {
+func FirstDeletion(group string, queues []GroupQueue, deletesAt func(group, topic string, stored int64) int64) (first int64) {
 	oldest := map[string]int64{}
 	for i := range queues {
 		if q := &queues[i]; q.OldestWaiting > 0 && (oldest[q.Topic] == 0 || q.OldestWaiting < oldest[q.Topic]) {
@@ -115,7 +115,7 @@ func FirstDeletion(queues []GroupQueue, deletesAt func(topic string, stored int6
 		}
 	}
 	for topic, stored := range oldest {
-		if at := deletesAt(topic, stored); at > 0 && (first == 0 || at < first) {
+		if at := deletesAt(group, topic, stored); at > 0 && (first == 0 || at < first) {
 			first = at
 		}
 	}

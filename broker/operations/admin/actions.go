@@ -47,6 +47,13 @@ func Decide(g *inspect.BrokerGroup, decision string, offset, position int64, mor
 	return err
 }
 
+// MarkLetters marks the consumer group's dead letters at the given offsets as handled.
+func MarkLetters(g *inspect.BrokerGroup, group string, offsets []int64, more ...rpc.Field) error {
+	body, _ := json.Marshal(offsets) // cannot fail for this type
+	_, err := RequestGroup(g, wire.MarkDeadLetters, body, append(more, rpc.Field{Name: "consumerGroup", Value: group})...)
+	return err
+}
+
 // Resend holds the options for resending dead letters.
 type Resend struct {
 	Again  bool

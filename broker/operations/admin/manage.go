@@ -48,6 +48,11 @@ func (a *Client) PreviewExpiry(in *inspect.BrokerGroup, name string, keepFor tim
 		Number(inspect.PreviewKeepFor, keepFor.Milliseconds()))
 }
 
+func (a *Client) PreviewOrder(in *inspect.BrokerGroup, name string) ([]inspect.TopicPreview, error) {
+	return request[[]inspect.TopicPreview](in, wire.InspectTopics, rpc.Field{Name: "topic", Value: name},
+		rpc.Field{Name: inspect.PreviewOrder, Value: "true"})
+}
+
 func (a *Client) PreviewDeletion(in *inspect.BrokerGroup, name string) ([]inspect.TopicPreview, error) {
 	return request[[]inspect.TopicPreview](in, wire.InspectTopics, rpc.Field{Name: "topic", Value: name},
 		rpc.Field{Name: inspect.PreviewDeletion, Value: "true"})

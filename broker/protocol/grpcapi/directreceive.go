@@ -57,7 +57,7 @@ func (d *direct) receive(r *h2.Request) bool {
 		return false
 	}
 	p := topicGroup{d.s.topicName(req.GetMessageQueue().GetTopic()), d.s.groupName(req.GetGroup())}
-	if !d.namesValid(p) || !d.groupKnown(p.group) {
+	if !d.namesValid(p) || !d.groupKnown(p) {
 		return false
 	}
 	c := d.consumer(r, p)
@@ -136,16 +136,15 @@ func (d *direct) decodeReceive(b []byte) (r *pb.ReceiveMessageRequest, attempt s
 	return r, attempt
 }
 
-// groupKnown reports whether the group and its retry topic already exist in all broker groups that
-// this node leads.
-func (d *direct) groupKnown(name string) bool {
+// groupKnown reports whether ensureGroup has nothing to do.
+func (d *direct) groupKnown(p topicGroup) bool {
 	for _, m := range d.members {
 		if !m.Service.Leads() {
 			continue
 		}
-		_, known := m.Service.Admin.Group(name)
-		_, retries := m.Service.Admin.Topic(service.RetryPrefix + name)
-		if !known || !retries {
+		g, known := m.Service.Admin.Group(p.group)
+		_, retries := m.Service.Admin.Topic(service.RetryPrefix + p.group)
+		if !known || !retries || d.s.orderingTopic(&g, p.topic) != nil {
 			return false
 		}
 	}

@@ -97,9 +97,9 @@ func (c *client) beat() {
 }
 
 // ensureGroup creates a consumer group and its retry topic, if they are missing, in the broker groups that this node
-// leads. It returns the last error other than a loss of leadership. A caller may ignore the error, because the group's
+// leads. It makes the group ordered if it receives from a FIFO topic among topics. It returns the last error other than a loss of leadership. A caller may ignore the error, because the group's
 // next receive or pull calls ensureGroup again and reports it.
-func (s *Server) ensureGroup(ctx context.Context, name string) (rejection *service.Error) {
+func (s *Server) ensureGroup(ctx context.Context, name string, topics ...string) (rejection *service.Error) {
 	for _, m := range s.o.Members() {
 		if !m.Service.Leads() {
 			continue
@@ -107,6 +107,10 @@ func (s *Server) ensureGroup(ctx context.Context, name string) (rejection *servi
 		err := m.Service.Admin.EnsureConsumerGroup(ctx, name)
 		if err != nil && !err.NotLeader() {
 			rejection = err
+		}
+		g, _ := m.Service.Admin.Group(name)
+		if t := s.orderingTopic(&g, topics...); t != nil {
+			_ = m.Service.Admin.OrderGroup(ctx, name, t) // the receive is ordered anyway, and the next one tries again
 		}
 	}
 	return rejection

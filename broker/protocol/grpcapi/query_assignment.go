@@ -26,7 +26,7 @@ func (s *Server) QueryAssignment(ctx context.Context, r *pb.QueryAssignmentReque
 	if st != nil {
 		return &pb.QueryAssignmentResponse{Status: st}, nil
 	}
-	g := s.groupSettings(groupName)
+	g := s.groupSettings(groupName, topic)
 	inOrder := g.ConsumeMessageOrderly && lite.GroupOf(&g).Parent == ""
 	resp := &pb.QueryAssignmentResponse{Status: topicMissing(topic)}
 	for _, m := range s.o.Members() {

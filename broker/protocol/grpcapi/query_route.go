@@ -2,6 +2,7 @@ package grpcapi
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,8 +16,8 @@ import (
 // routeActions are the actions of which any one allows a user to see a route.
 const routeActions = access.Pub | access.Sub | access.Get
 
-// QueryRoute returns the topic's queues in all broker groups that have a leader, or for a FIFO topic in all
-// of them. brokerFor selects their endpoints. An unknown topic gets TOPIC_NOT_FOUND, so its producers fail at
+// QueryRoute returns the topic's queues in all broker groups that have a leader, or in all of them if it
+// may have ordered messages. brokerFor selects their endpoints. An unknown topic gets TOPIC_NOT_FOUND, so its producers fail at
 // startup, unless topics are created on lookup.
 func (s *Server) QueryRoute(ctx context.Context, r *pb.QueryRouteRequest) (*pb.QueryRouteResponse, error) {
 	c, st := s.caller(ctx, s.ofTopic(r.GetTopic(), routeActions))
@@ -43,7 +44,7 @@ func (s *Server) QueryRoute(ctx context.Context, r *pb.QueryRouteRequest) (*pb.Q
 		at, ok := m.Leader()
 		// A producer picks a message group's queue by its position in the route. If queues were missing during an election,
 		// message groups would move to other queues and lose their order.
-		if !ok && acceptedTypes(&t)[0] == pb.MessageType_FIFO {
+		if !ok && mayHaveKeys(&t) {
 			at, ok = s.o.Own, true
 		}
 		if ok {
@@ -60,6 +61,12 @@ func (s *Server) QueryRoute(ctx context.Context, r *pb.QueryRouteRequest) (*pb.Q
 		s.recordRoute(ctx, resp.MessageQueues)
 	}
 	return resp, nil
+}
+
+// mayHaveKeys reports whether producers can choose the topic's queues by a message group or a lite topic.
+func mayHaveKeys(t *catalog.Topic) bool {
+	types := acceptedTypes(t)
+	return slices.Contains(types, pb.MessageType_FIFO) || slices.Contains(types, pb.MessageType_LITE)
 }
 
 // recordMissing reports a failed lookup to Options.TopicMissing, and returns its hint.

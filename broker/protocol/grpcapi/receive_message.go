@@ -135,7 +135,7 @@ func (s *Server) newReceiveSpec(names topicGroup, c *client, r *pb.ReceiveMessag
 	if n := len(attempt); n > maxIDBytes {
 		return nil, statusf(pb.Code_BAD_REQUEST, "attempt id of %d bytes exceeds the limit of %d", n, maxIDBytes)
 	}
-	g := s.groupSettings(group)
+	g := s.groupSettings(group, topic)
 	w.lite, st = receivesLite(&g, topic)
 	if st != nil {
 		return nil, st
@@ -218,7 +218,7 @@ func readFrom(members []*Member, topic, broker string) (*Member, *pb.Status) {
 func (s *Server) pop(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c *client, m *Member, w *receiveSpec) (bool,
 	error) {
 	ctx := g.Context()
-	if err := s.ensureGroup(ctx, w.req.Group); err != nil {
+	if err := s.ensureGroup(ctx, w.req.Group, w.req.Topic); err != nil {
 		return true, sendStatus(g, statusOf(err))
 	}
 	select {

@@ -40,11 +40,9 @@ func (w *receiveSpec) available(m *Member, soon bool) bool {
 }
 
 // choose returns the broker group to receive from. That is named, the one in the request, unless it has no
-// messages for w and another one has. It is always named if w does not roam, or if the consumer group still
-// needs a pop there to set its starting position (see pop.Service.Unpositioned).
+// messages for w and another one has. It is always named if w does not roam.
 func (w *receiveSpec) choose(members []*Member, named *Member) *Member {
-	if len(members) < 2 || !w.roams() || w.available(named, false) ||
-		named.Service.Pop.Unpositioned(w.req.Group, w.req.Topic) {
+	if len(members) < 2 || !w.roams() || w.available(named, false) {
 		return named
 	}
 	first := rand.N(len(members))

@@ -1,7 +1,6 @@
 package grpcapi
 
 import (
-	"math"
 	"time"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
@@ -41,7 +40,7 @@ func (s *Server) completeSettings(settings *pb.Settings) *pb.Settings {
 		return a
 	}
 	sub := a.GetSubscription()
-	g := s.groupSettings(s.groupName(sub.GetGroup()))
+	g := s.groupSettings(s.groupName(sub.GetGroup()), s.subscribedTopics(sub)...)
 	sub.Fifo, sub.ReceiveBatchSize, sub.LongPollingTimeout = &g.ConsumeMessageOrderly,
 		proto.Int32(s.o.Consuming.ReceiveMax),
 		durationpb.New(s.o.Consuming.PollMax)
@@ -61,19 +60,46 @@ func (s *Server) maxBody() int {
 	return 0
 }
 
-// groupSettings returns a consumer group's settings, or the defaults if no broker group has it yet.
-func (s *Server) groupSettings(name string) catalog.Group {
+// groupSettings returns a consumer group's settings, or the defaults if no broker group has it yet. The group is ordered if one of
+// the topics that it consumes makes it so, even if this node's catalog does not show that yet; see ensureGroup.
+func (s *Server) groupSettings(name string, topics ...string) catalog.Group {
+	g := catalog.NewGroup(name)
 	for _, m := range s.o.Members() {
-		if g, ok := m.group(name); ok {
-			return g
+		if stored, ok := m.group(name); ok {
+			g = stored
+			break
 		}
 	}
-	return catalog.NewGroup(name)
+	g.ConsumeMessageOrderly = g.ConsumeMessageOrderly || s.orderingTopic(&g, topics...) != nil
+	return g
+}
+
+// orderingTopic returns one of the topics for which g must become ordered, or nil.
+func (s *Server) orderingTopic(g *catalog.Group, topics ...string) *catalog.Topic {
+	for _, name := range topics {
+		for _, m := range s.o.Members() {
+			t, ok := m.topic(name)
+			if ok && g.NeedsOrderFor(&t) {
+				return new(t)
+			}
+			if ok { // the other broker groups have the same type
+				break
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Server) subscribedTopics(sub *pb.Subscription) (topics []string) {
+	for _, e := range sub.GetSubscriptions() {
+		topics = append(topics, s.topicName(e.GetTopic()))
+	}
+	return topics
 }
 
 // backoffOf returns the group's retry policy. It always sets a strategy, because SDKs require one.
 func backoffOf(g *catalog.Group) *pb.RetryPolicy {
-	settings := &pb.RetryPolicy{MaxAttempts: min(g.RetryMaxTimes, math.MaxInt32-1) + 1}
+	settings := &pb.RetryPolicy{MaxAttempts: min(g.Retries(), catalog.UnlimitedRetries) + 1}
 	if e, ok := delivery.Exponential(g); ok {
 		settings.Strategy = &pb.RetryPolicy_ExponentialBackoff{ExponentialBackoff: &pb.ExponentialBackoff{
 			Initial: millis(e.InitialMillis), Max: millis(e.MaxMillis), Multiplier: float32(e.Multiplier),

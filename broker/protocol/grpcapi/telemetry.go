@@ -162,7 +162,7 @@ func (t *stream) handleSettings(from context.Context, m *pb.TelemetryCommand) er
 		}
 	}
 	if sub := settings.GetSubscription(); sub != nil {
-		c.s.ensureGroup(ctx, c.s.groupName(sub.GetGroup()))
+		c.s.ensureGroup(ctx, c.s.groupName(sub.GetGroup()), c.s.subscribedTopics(sub)...)
 	}
 	resp, at := t.effectiveSettings(m)
 	t.latest.Store(asMirrored(resp, at))

@@ -55,6 +55,9 @@ func (c *conn) changeTopic(f *wire.Frame) *service.Error {
 	} else if err == nil && strings.Contains(f.String("attributes"), catalog.ReserveTime) { // Contrail's tools resend all attributes
 		c.s.svc.Admin.HonorReserveTime(&t)
 	}
+	if err == nil && !fromContrail(f) {
+		err = c.s.svc.CheckOrder(&t)
+	}
 	if err != nil {
 		return err
 	}

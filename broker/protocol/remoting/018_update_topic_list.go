@@ -49,6 +49,9 @@ func (c *conn) changeTopics(f *wire.Frame) (name string, rejection *service.Erro
 		if t.Attributes, rejection = changeAttributes(setting.Topics, old.Attributes, wanted); rejection != nil {
 			return t.Name, rejection
 		}
+		if rejection = c.s.svc.CheckOrder(t); rejection != nil {
+			return t.Name, rejection
+		}
 		// Without a plus sign, an unchanged value was merely read and written back.
 		if wanted["+"+catalog.ReserveTime] != "" || t.Attributes[catalog.ReserveTime] != old.Attributes[catalog.ReserveTime] {
 			c.s.svc.Admin.HonorReserveTime(t)

@@ -62,29 +62,23 @@ func (c *conn) markTransactional(e *service.EndTxn) {
 	}
 }
 
-// Producer implements service.CheckerFinder. It finds a producer that can respond to a transaction check,
-// and returns its client ID and a function that sends it the check. sent reports whether it is the half
-// message's original sender and is not known to be unresponsive; ok is false if there is no producer. If
-// the original sender is connected to another replica, the check is routed through that replica.
-func (s *Server) Producer(of group.Sender) (client string, ask func(*service.Check), sent, ok bool) {
+// Producer implements service.CheckerFinder. If the original sender is connected to another replica, the check is routed
+// through that replica.
+func (s *Server) Producer(of group.Sender) service.CheckTarget {
 	if _, here := s.clients.ConnByID(of.ClientID); !here && of.ClientID != "" {
 		if to, there := s.findRemote(of.ClientID); there {
-			return of.ClientID, func(k *service.Check) { s.checkRemote(to, k) }, true, true
+			return service.CheckTarget{ClientID: of.ClientID, IsSender: true, Send: func(k *service.Check) { s.checkRemote(to, k) }}
 		}
 	}
-	m, sent, ok := s.clients.PickChecker(time.Now().UnixMilli(), of)
+	m, _ := s.clients.PickChecker(time.Now().UnixMilli(), of)
+	to, ok := m.Conn.(service.Checker) // a remoting or a gRPC client
 	if !ok {
-		return "", nil, false, false
+		return service.CheckTarget{}
 	}
-	// The connection may be a remoting or a gRPC client.
-	to, ok := m.Conn.(service.Checker)
-	if !ok {
-		return "", nil, false, false
-	}
-	return m.ID.ClientID, func(k *service.Check) {
+	return service.CheckTarget{ClientID: m.ID.ClientID, IsSender: m.IsSender, SilentSince: m.SilentSince, Send: func(k *service.Check) {
 		s.clients.CheckSent(time.Now().UnixMilli(), m.Conn, of.Group)
 		to.Check(k)
-	}, sent, true
+	}}
 }
 
 // Reconnecting implements service.CheckerFinder.

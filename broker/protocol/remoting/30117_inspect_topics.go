@@ -23,6 +23,9 @@ func inspectTopics(c *conn, call *rpc.Call, f *wire.Frame) {
 		}
 	} else if t, ok := c.s.svc.Inspect.Topic(name); ok {
 		list = append(list, inspect.TopicPreview{Topic: t})
+		if f.Bool(inspect.PreviewOrder, false) {
+			list[0].OrderRisks = c.s.svc.OrderRisks(name)
+		}
 		if err == nil && keepFor >= 0 {
 			list[0].Expiry, err = c.s.svc.Inspect.PreviewExpiry(name, time.Duration(keepFor)*time.Millisecond)
 		}

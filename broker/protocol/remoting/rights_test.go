@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
@@ -87,7 +88,7 @@ func TestNoRequestReachesADeniedTopic(t *testing.T) {
 		scheduled, _ := v.svc.Schedule.List(10)
 		topic, _ := v.svc.Inspect.Topic("vault")
 		group, _ := v.svc.Inspect.Group("guards")
-		text, _ := json.Marshal([]any{scheduled.Cancelled, v.svc.Transactions.List("", 10).Halves[0].UniqKey,
+		text, _ := json.Marshal([]any{scheduled.Cancelled, v.svc.Transactions.List(inspect.TransactionQuery{Limit: 10}).Halves[0].UniqKey,
 			topic.Queues, topic.Perm, group.Queues, group.RetryMaxTimes})
 		return string(text)
 	}

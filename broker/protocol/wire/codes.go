@@ -76,6 +76,7 @@ const (
 	SendBatch               = 320
 	QueryConsumeQueue       = 321
 	QueryDataVersion        = 322
+	ResumeCheck             = 323
 	SendReply               = 324
 	SendReplyV2             = 325
 	PushReply               = 326
@@ -141,6 +142,7 @@ const (
 	NodeSignals         = 30121
 	Registry            = 30122
 	Audit               = 30123
+	MarkDeadLetters     = 30124
 )
 
 // Request codes of Contrail's extensions for cluster-wide settings.

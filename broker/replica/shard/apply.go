@@ -221,7 +221,7 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 		s.deleteTopic(string(body))
 		return nil
 	case entry.KindGroupPut:
-		g, err := s.catalog.PutGroup(body)
+		g, err := s.catalog.PutGroup(body, s.appliedMicros/1000)
 		s.changed.Groups.Add(g.Name)
 		return err
 	case entry.KindSetting:

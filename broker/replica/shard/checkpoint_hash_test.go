@@ -65,9 +65,9 @@ func TestLegacyHashIsIgnored(t *testing.T) {
 // a new number as DESIGN.md describes, and then update the count here.
 func TestCheckpointFieldCounts(t *testing.T) {
 	for typ, n := range map[reflect.Type]int{
-		reflect.TypeFor[checkpoint](): 23, reflect.TypeFor[entry.Floor](): 2, reflect.TypeFor[joint](): 4, reflect.TypeFor[catalog.Topic](): 8,
-		reflect.TypeFor[catalog.Entry](): 2, reflect.TypeFor[expiredTopic](): 4, reflect.TypeFor[expiredQueue](): 2,
-		reflect.TypeFor[catalog.Group](): 15, reflect.TypeFor[catalog.RetryPolicy](): 3,
+		reflect.TypeFor[checkpoint](): 23, reflect.TypeFor[entry.Floor](): 3, reflect.TypeFor[joint](): 4, reflect.TypeFor[catalog.Topic](): 8,
+		reflect.TypeFor[catalog.Entry](): 3, reflect.TypeFor[expiredTopic](): 4, reflect.TypeFor[expiredQueue](): 2,
+		reflect.TypeFor[catalog.Group](): 16, reflect.TypeFor[catalog.RetryPolicy](): 3,
 		reflect.TypeFor[catalog.ExponentialRetryPolicy](): 3,
 		reflect.TypeFor[catalog.CustomizedRetryPolicy]():  1, reflect.TypeFor[catalog.GroupSubscription](): 4,
 		reflect.TypeFor[offset.Key]():    3,
@@ -94,6 +94,9 @@ func TestEachFieldChangesAHash(t *testing.T) {
 		c := full()
 		changeAt(reflect.ValueOf(c).Elem(), "", path)
 		if path == ".Version" || path == ".Sealed" { // local to each replica
+			return
+		}
+		if path == ".Topics.BySend" || path == ".Groups.CreatedMillis" { // a replica lacks them if 0.7.0 applied the entry
 			return
 		}
 		if string(encodeHashes(0, c.hashes())) == string(same) {

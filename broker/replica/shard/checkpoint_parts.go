@@ -228,5 +228,8 @@ func (c *checkpoint) writeLocks(w *canonicalWriter) {
 func (c *checkpoint) writeFloor(w *canonicalWriter) {
 	if c.Floor != nil {
 		w.numbers(c.Floor.Log, c.Floor.Letters)
+		if c.Floor.KeepsRetries { // earlier checkpoints keep their hashes
+			w.bools(true)
+		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Format is the newest format version that this program understands (docs/formats.md).
-const Format = 14
+const Format = UnfinishedFormat
 
 const (
 	rewindFormat = 7 // the version that introduced rewinds

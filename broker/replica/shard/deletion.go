@@ -141,7 +141,9 @@ func (s *deleter) propose(p *plan) {
 		s.busy.Store(false)
 		return
 	}
-	p.groups = s.offsets.ByTopic()
+	if p.groups == nil {
+		p.groups = s.offsets.ByTopic()
+	}
 	s.submitCuts(p)
 }
 

@@ -25,6 +25,9 @@ type plan struct {
 	term       uint64           // the only term in which the plan may be proposed
 	shortened  map[string]int64 // replaces Now for the topics in deleter.shortened
 
+	keepsRetries bool               // see entry.Floor
+	wanted       map[[2]string]bool // see wants
+
 	cuts   []cut
 	floor  *entry.Floor           // nil if the floor does not move
 	firsts map[*queue.Queue]int64 // each queue's first offset after the cuts
@@ -40,7 +43,9 @@ type cut struct {
 }
 
 func (s *deleter) newPlan(v vote) *plan {
-	return &plan{vote: v, s: s, segments: s.log.Segments(), files: s.kept.all(), firsts: map[*queue.Queue]int64{}}
+	floor := s.floor.Load()
+	return &plan{vote: v, s: s, segments: s.log.Segments(), files: s.kept.all(), firsts: map[*queue.Queue]int64{},
+		keepsRetries: floor != nil && floor.KeepsRetries || !s.heldBack(UnfinishedFormat), wanted: map[[2]string]bool{}}
 }
 
 // make fills in cuts and floor. An error in one queue does not affect the others.
@@ -54,14 +59,24 @@ func (p *plan) make() error {
 	}
 	p.Log = p.boundary(p.Log)
 	p.Aged, p.Letters = min(p.Aged, p.Log), min(p.Letters, p.Log)
-	floor := entry.Floor{Log: p.Log, Letters: p.Letters}
+	if first := p.segments[0].FirstPos; old != nil && first > old.Log { // a full disk has made this replica free more than the floor
+		p.Released = max(p.Released, first)
+	}
+	p.groups = p.s.offsets.ByTopic()
+	err := errors.Join(p.cutByTopicAge(), p.cutAtFloor(), p.cutLargestTopics())
+
+	// The resent copies must stay as long as any dead letter before them, or it could be resent twice.
+	floor := entry.Floor{Log: p.Log, Letters: p.Letters, KeepsRetries: p.keepsRetries}
+	if old == nil || p.Letters > old.Letters {
+		floor.Letters = min(p.Letters, p.firstLetterPos())
+	}
 	if old != nil {
-		floor = entry.Floor{Log: max(p.Log, old.Log), Letters: max(p.Letters, old.Letters)}
+		floor.Log, floor.Letters = max(floor.Log, old.Log), max(floor.Letters, old.Letters)
 	}
 	if old == nil || floor != *old {
 		p.floor = &floor
 	}
-	return errors.Join(p.cutByTopicAge(), p.cutAtFloor(), p.cutLargestTopics())
+	return err
 }
 
 // boundary rounds a position down to the start of a segment, or to 0 if it is before the log.
@@ -146,10 +161,11 @@ func (p *plan) offsetAt(pos int64) func(*queue.Queue) int64 {
 	return func(q *queue.Queue) int64 { return q.EndBefore(seq) }
 }
 
-// cutAtFloor deletes the messages that follow the cluster's retention.
+// cutAtFloor deletes the messages that follow the cluster's retention, except for the unfinished work that may stay.
 func (p *plan) cutAtFloor() (errs error) {
 	aged, all := p.offsetAt(p.Aged), p.offsetAt(p.Log)
 	agedLetters, allLetters := p.offsetAt(min(p.Aged, p.Letters)), p.offsetAt(p.Letters)
+	overdue, released := p.offsetAt(min(p.Overdue, p.Log)), p.offsetAt(min(p.Released, p.Log))
 	for _, t := range p.s.index.Topics() {
 		byAge, bySize, keepFor := aged, all, p.keepFor(t.Name)
 		switch {
@@ -163,11 +179,19 @@ func (p *plan) cutAtFloor() (errs error) {
 			}
 			byAge = p.first
 		}
-		for _, q := range t.Queues() {
-			p.cut(q, byAge(q), entry.ByAge, keepFor)
+		queues := t.Queues()
+		unfinished := make([]int64, len(queues)) // where it starts, or else bySize
+		for i, q := range queues {
+			unfinished[i] = bySize(q)
+			// Copying a backlog that the size limit has reached would only double the writes.
+			mayStay := keepFor == 0 && (bySize(q) == byAge(q) || awaitsOperator(t.Name))
+			if mayStay && bySize(q) > max(p.first(q), overdue(q)) {
+				unfinished[i] = p.firstUnfinished(q, bySize(q))
+			}
+			p.cut(q, min(byAge(q), max(unfinished[i], overdue(q))), entry.ByAge, keepFor)
 		}
-		for _, q := range t.Queues() {
-			p.cut(q, bySize(q), entry.BySize, keepFor)
+		for i, q := range queues {
+			p.cut(q, min(bySize(q), max(unfinished[i], released(q))), entry.BySize, keepFor)
 		}
 	}
 	return errs

@@ -22,8 +22,7 @@ func (s *deleter) deletesUnlogged() bool {
 		return s.opts.Bug.Is(inject.FollowerDeletesAlone) && !s.role.serves()
 	}
 	// The first floor would make the loss of an unreadable file permanent.
-	return s.opts.Mirror || s.role.alone() && s.kept.hasUnreadable() ||
-		s.opts.HeldBack != nil && s.opts.HeldBack(DeletionFormat, s.role.Status().Members) != ""
+	return s.opts.Mirror || s.role.alone() && s.kept.hasUnreadable() || s.heldBack(DeletionFormat)
 }
 
 // unloggedDeletions counts the dead letters and the messages of topics with their own retention that this replica

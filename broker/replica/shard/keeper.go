@@ -15,11 +15,12 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/state/txn"
 	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// keeper holds the messages that outlive their segment: dead letters, and those of topics with their own
+// keeper holds the messages that outlive their segment: dead letters, unfinished work, and those of topics with their own
 // retention. Before retention deletes a segment, they are copied to a file, with their offsets, positions and IDs
 // unchanged. The resent copies of dead letters are included; without them a dead letter could be resent twice. Each
 // replica does this for its own log, and snapshots include the files.
@@ -101,7 +102,9 @@ func (s *keeper) liveFrom(q *queue.Queue, end int64, in scope) int64 {
 	if in.unlogged {
 		e, _ := s.catalog.Topic(q.Topic)
 		// A queue that has retained messages needs the later ones too, because a gap would cut them off.
-		if stays := e.KeepFor() > in.age || e.KeepFor() > 0 && q.HasRetained() || isDead(q) && end > in.Letters; !stays {
+		staysByTopic := e.KeepFor() > in.age || e.KeepFor() > 0 && q.HasRetained()
+		staysForOperator := end > in.Letters && (isDead(q) || q.Topic == txn.DiscardTopic && s.floor.Load() != nil)
+		if !staysByTopic && !staysForOperator {
 			return math.MaxInt64
 		}
 	}
@@ -183,8 +186,11 @@ func (s *keeper) work(job *keepJob) {
 	s.inbox.notify()
 }
 
+// An adder adds a message to a file. inQueue is false for a resent copy that has been deleted from its queue.
+type adder func(v message.View, inQueue bool) error
+
 // write stores the messages that produce passes to add, and sets job.result unless there are none.
-func (s *keeper) write(job *keepJob, name keptName, produce func(add func(message.View) error) error) error {
+func (s *keeper) write(job *keepJob, name keptName, produce func(add adder) error) error {
 	job.Short = name.revision == 0
 	w, err := retained.Create(s.opts.FS, s.path(name.String()), job.Info)
 	if err != nil {
@@ -193,7 +199,9 @@ func (s *keeper) write(job *keepJob, name keptName, produce func(add func(messag
 	made := queue.NewRetained(s.index, name.indexSuffix())
 	defer made.Reset()
 	r := rebuilder{index: made, catalog: s.catalog, writer: made.Writer(name.segment)}
-	err = produce(func(v message.View) error { return errors.Join(r.keep(v), w.Add(v.Position(), v)) })
+	err = produce(func(v message.View, inQueue bool) error {
+		return errors.Join(r.keep(v, inQueue), w.Add(v.Position(), v))
+	})
 	if err == nil && w.Len() > 0 {
 		err = w.Write()
 	}
@@ -217,22 +225,31 @@ func (s *keeper) write(job *keepJob, name keptName, produce func(add func(messag
 func (s *keeper) copySegment(job *keepJob) (err error) {
 	name := keptName{segment: job.Segment}
 	var rows []keptRow
-	if s.keepsResent(job.To, job.scope) {
-		rows, err = s.resentRows(job.seg)
-	}
 	for _, q := range s.outliving(job.seg, job.scope) {
 		if !isDead(q) {
 			name.revision = 1
 		}
-		if err == nil {
-			rows, err = appendRows(rows, q, job.Segment, q.Expired(), rowsAtOnce)
+		if rows, err = appendRows(rows, q, job.Segment, q.Expired(), rowsAtOnce); err != nil {
+			return err
 		}
 	}
-	if err != nil || len(rows) == 0 {
-		return err
+	if s.keepsResent(job.To, job.scope) {
+		resent, err := s.resentRows(job.seg)
+		if err != nil {
+			return err
+		}
+		for _, row := range resent {
+			row.onlyIfResent = true
+			rows = append(rows, row)
+		}
 	}
-	slices.SortFunc(rows, func(a, b keptRow) int { return cmp.Compare(a.Pos, b.Pos) })
-	return s.write(job, name, func(add func(message.View) error) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	// A waiting retry can be in both lists, and then its first row counts.
+	slices.SortStableFunc(rows, func(a, b keptRow) int { return cmp.Compare(a.Pos, b.Pos) })
+	rows = slices.CompactFunc(rows, func(a, b keptRow) bool { return a.Pos == b.Pos })
+	return s.write(job, name, func(add adder) error {
 		reader := s.newStoredReader()
 		for _, row := range rows {
 			v, err := reader.Message(row.Pos, int32(row.Size))
@@ -240,8 +257,8 @@ func (s *keeper) copySegment(job *keepJob) (err error) {
 				s.opts.Log.Error("retained message is corrupt, and no other replica has a copy", "position", row.Pos)
 				v, err = row.placeholder(), nil
 			}
-			if err == nil && v != nil && (!keyOnly(v) || isResent(v)) {
-				err = add(v)
+			if err == nil && v != nil && (!row.onlyIfResent || isResent(v)) {
+				err = add(v, !row.onlyIfResent)
 			}
 			if err != nil {
 				return err
@@ -254,8 +271,9 @@ func (s *keeper) copySegment(job *keepJob) (err error) {
 // keptRow is a message to copy. queue is nil in a lite topic.
 type keptRow struct {
 	queue.Row
-	queue  *queue.Queue
-	offset int64
+	queue        *queue.Queue
+	offset       int64
+	onlyIfResent bool
 }
 
 // placeholder returns a message that fails its checksum, like the corrupt one that it replaces. A gap would cut off all
@@ -296,7 +314,7 @@ func appendRows(rows []keptRow, q *queue.Queue, seq uint64, from, atOnce int64) 
 			return nil, cmp.Or(err, seglog.ErrUnavailable) // the log has been replaced
 		}
 		for _, row := range some {
-			rows, first = append(rows, keptRow{row, q, first}), first+1
+			rows, first = append(rows, keptRow{Row: row, queue: q, offset: first}), first+1
 		}
 	}
 	return rows, nil
@@ -342,7 +360,7 @@ func (s *keeper) resentLites(rows []keptRow, parent string, seg seglog.SegmentIn
 	return rows, err
 }
 
-// keyOnly reports whether v is in a queue that is never retained, so that v can be kept only as a resent copy.
+// keyOnly reports whether v is in a queue that can hold resent copies, which are kept after their queue has deleted them.
 func keyOnly(v message.View) bool {
 	return message.IsLite(v.QueueID()) || strings.HasPrefix(string(v.Topic()), message.RetryPrefix)
 }
@@ -352,9 +370,10 @@ func isResent(v message.View) bool {
 	return !replayed && message.Property(v.Properties(), message.PropResentFrom) != nil
 }
 
-// keep indexes a retained message. A resent copy is indexed only under the key of the dead letter that it came from.
-func (r *rebuilder) keep(v message.View) error {
-	if !keyOnly(v) {
+// keep indexes a retained message. A resent copy that is no longer in its queue is indexed only under the key of the dead letter
+// that it came from.
+func (r *rebuilder) keep(v message.View, inQueue bool) error {
+	if inQueue {
 		r.dataPos = v.Position()
 		return r.message(0, v, entry.Origin{})
 	}

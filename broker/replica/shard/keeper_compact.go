@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/inject"
@@ -35,24 +36,31 @@ func (f *keptFile) bytesFrom(i int, offset int64) int64 {
 	return n * f.Bytes / int64(f.Len())
 }
 
-// inspect updates f.waste, f.empty and f.shortest.
+// inspect updates f.waste, f.empty, f.shortest and the estimates of its size.
 func (s *keeper) inspect(f *keptFile, r Retention, now time.Time) {
-	indexed, live, needed := f.index.Orphans, int64(0), int64(0)
+	indexed, live, needed, unfinished := f.index.Orphans, int64(0), int64(0), int64(0)
+	hasRetries, lettersAreDue := false, now.UnixMilli()-f.Ended > r.Letters.Milliseconds() || r.Letters <= r.Age
 	f.shortest = math.MaxInt64
 	for i, span := range f.index.Spans {
 		indexed += span.End - span.First
+		hasRetries = hasRetries || strings.HasPrefix(span.Queue.Topic, message.RetryPrefix)
 		if from := s.liveFrom(span.Queue, f.To, s.scope); from < span.End && !span.Queue.Dead {
 			e, _ := s.catalog.Topic(span.Queue.Topic)
 			live, needed = live+span.End-max(from, span.First), needed+f.bytesFrom(i, from)
 			f.shortest = min(f.shortest, cmp.Or(e.KeepFor(), r.letterAge()))
+			if e.KeepFor() == 0 && (lettersAreDue || !isDead(span.Queue)) && !f.offloaded() {
+				unfinished += f.bytesFrom(i, from)
+			}
 		}
 	}
+	f.unfinished.Store(unfinished)
 	others := int64(f.Len()) - indexed // they may be resent copies
 	if others > 0 && s.keepsResent(f.To, s.scope) {
 		live, needed = live+others, needed+others*f.Bytes/int64(f.Len())
 	}
 	f.wasted.Store(max(f.Bytes-needed, 0))
-	f.empty = live == 0 && (others == 0 || f.Short)
+	mayHaveResent := hasRetries && s.keepsResent(f.To, s.scope) // a rewrite finds them
+	f.empty = live == 0 && (others == 0 || f.Short) && !mayHaveResent
 	if live == int64(f.Len()) {
 		f.waste = time.Time{}
 	} else if f.waste.IsZero() {
@@ -145,7 +153,7 @@ func (s *keeper) settled() []*keptFile {
 
 // full reports whether f is too large to be merged.
 func (s *keeper) full(f *keptFile) bool {
-	return f.Bytes > cmp.Or(s.opts.SegmentBytes, seglog.DefaultSegmentBytes)/2
+	return f.Bytes > s.segmentBytes()/2
 }
 
 // mergeable returns how many of the first files to merge, or 0. The largest may be at most half of the result, so a
@@ -155,7 +163,7 @@ func (s *keeper) mergeable(files []*keptFile, now time.Time) (n int) {
 	first, shortest := files[0], files[0].shortest
 	for _, f := range files[:min(len(files), maxMerged)] {
 		shortest = min(shortest, f.shortest)
-		if first.Short || s.full(f) || bytes > cmp.Or(s.opts.SegmentBytes, seglog.DefaultSegmentBytes) || now.Before(f.retryAt) ||
+		if first.Short || s.full(f) || bytes > s.segmentBytes() || now.Before(f.retryAt) ||
 			f.Ended-first.Began > shortest.Milliseconds()/spansPerRetention ||
 			slices.ContainsFunc(s.unreadable, func(u keptName) bool { return first.Segment <= u.segment && u.segment <= f.Segment }) {
 			break
@@ -183,7 +191,7 @@ func (s *keeper) rewrite(job *keepJob) error {
 	for _, f := range job.sources {
 		name.revision = max(name.revision, f.name.revision+1)
 	}
-	return s.write(job, name, func(add func(message.View) error) error {
+	return s.write(job, name, func(add adder) error {
 		started := map[*queue.Queue]bool{} // messages that expire during the job must not leave a gap
 		for i, f := range job.sources {
 			if i == 0 && len(job.sources) > 1 && s.opts.Bug.Is(inject.DropMergedFile) {
@@ -192,10 +200,18 @@ func (s *keeper) rewrite(job *keepJob) error {
 			resent := s.keepsResent(f.To, job.scope)
 			err := f.Each(func(pos int64, b []byte) error {
 				v, err := parseAt(b, pos)
-				if err == nil && (resent || !keyOnly(v)) && s.stays(v, f, job, started) {
-					err = add(v)
+				if err != nil {
+					return err
 				}
-				return err
+				t := s.index.Lookup(string(v.Topic()))
+				switch {
+				case t == nil || v.Position() < t.CreatedPos:
+				case !message.IsLite(v.QueueID()) && s.stays(t.Queue(v.QueueID()), v, f, job, started):
+					return add(v, true)
+				case resent && keyOnly(v) && isResent(v):
+					return add(v, false)
+				}
+				return nil
 			})
 			if errors.Is(err, retained.ErrDamaged) {
 				s.reportDamage(f.name, err)
@@ -208,15 +224,8 @@ func (s *keeper) rewrite(job *keepJob) error {
 	})
 }
 
-func (s *keeper) stays(v message.View, f *keptFile, job *keepJob, started map[*queue.Queue]bool) bool {
-	t := s.index.Lookup(string(v.Topic()))
-	if t == nil || v.Position() < t.CreatedPos {
-		return false
-	}
-	if keyOnly(v) {
-		return true
-	}
-	q := t.Queue(v.QueueID())
+// stays reports whether v is still in its queue q.
+func (s *keeper) stays(q *queue.Queue, v message.View, f *keptFile, job *keepJob, started map[*queue.Queue]bool) bool {
 	if !started[q] {
 		started[q] = v.QueueOffset() >= s.liveFrom(q, f.To, job.scope)
 	}
@@ -233,3 +242,5 @@ func (s *keeper) offloadable(now time.Time) (files []*keptFile) {
 	}
 	return files
 }
+
+func (s *env) segmentBytes() int64 { return cmp.Or(s.opts.SegmentBytes, seglog.DefaultSegmentBytes) }

@@ -6,9 +6,11 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
@@ -60,9 +62,8 @@ func (s *keeper) findGaps(incomplete, repairable bool) {
 		return
 	}
 	for _, t := range s.index.Topics() {
-		e, _ := s.catalog.Topic(t.Name)
 		for _, q := range t.Queues() {
-			q.SetMissing(q.Lacks() > 0 && (e.KeepFor() > 0 || incomplete && !isDead(q)))
+			q.SetMissing(q.Lacks() > 0 && !isDead(q) && (incomplete || s.mustBeComplete(t.Name, floor)))
 		}
 	}
 	gap := s.gap()
@@ -139,8 +140,10 @@ func (s *keeper) markMissing() {
 		return
 	}
 	s.missing.Store(new(fmt.Errorf("%s is damaged or missing", s.path(s.unreadable[i].String()))))
-	for _, e := range s.catalog.WithRetention() {
-		if e.CreatedPos >= s.log.FirstPos() { // all its messages are in the log
+	for _, e := range s.catalog.All() {
+		// Without a floor, the log does not show which messages of the other topics should be there.
+		mayBeRetained := e.KeepFor() > 0 || s.floor.Load() != nil && !strings.HasPrefix(e.Name, message.DeadPrefix)
+		if !mayBeRetained || e.CreatedPos >= s.log.FirstPos() {
 			continue
 		}
 		for id := range e.ReadQueues {

@@ -55,6 +55,8 @@ type keptFile struct {
 	index    *queue.Retained
 	badIndex atomic.Bool
 	wasted   atomic.Int64 // estimated size of its expired messages
+	// unfinished is the estimated size of the messages that stay only as unfinished work. It is 0 for a file in tiered storage.
+	unfinished atomic.Int64
 
 	// Used only by the loop.
 	waste    time.Time     // since when it holds expired messages
@@ -183,17 +185,53 @@ func indexKept(f *retained.File, name keptName, beside *queue.Index, known *cata
 	made := queue.NewRetained(beside, name.indexSuffix())
 	defer made.Reset()
 	r := rebuilder{index: made, catalog: known, writer: made.Writer(name.segment)}
-	err := f.Each(func(pos int64, b []byte) error {
-		v, err := parseAt(b, pos)
-		if err != nil {
+	each := func(visit func(message.View) error) error {
+		return f.Each(func(pos int64, b []byte) error {
+			v, err := parseAt(b, pos)
+			if err != nil {
+				return err
+			}
+			return visit(v)
+		})
+	}
+	waiting := retryRuns{}
+	if name.revision > 0 {
+		if err := each(waiting.add); err != nil {
 			return err
 		}
-		return r.keep(v)
-	})
-	if err != nil {
+	}
+	if err := each(func(v message.View) error { return r.keep(v, !keyOnly(v) || waiting.has(v)) }); err != nil {
 		return err
 	}
 	return r.seal(name.segment)
+}
+
+// retryRuns finds the retries in a file that may still wait for their group. They are the last consecutive offsets of each queue.
+// Those before them can only be resent copies.
+type retryRuns map[retryQueue]retryRun
+
+type retryQueue struct {
+	topic string
+	id    int32
+}
+
+type retryRun struct{ firstPos, end int64 }
+
+func (r retryRuns) add(v message.View) error {
+	if keyOnly(v) && !message.IsLite(v.QueueID()) {
+		q := retryQueue{string(v.Topic()), v.QueueID()}
+		run, started := r[q]
+		if !started || run.end != v.QueueOffset() {
+			run.firstPos = v.Position()
+		}
+		r[q] = retryRun{run.firstPos, v.QueueOffset() + 1}
+	}
+	return nil
+}
+
+func (r retryRuns) has(v message.View) bool {
+	run, ok := r[retryQueue{string(v.Topic()), v.QueueID()}]
+	return ok && v.Position() >= run.firstPos
 }
 
 // replace deletes the old files and adds next, which may be nil.
@@ -282,6 +320,14 @@ func (s *keeper) bytes() (sum int64) {
 		if !f.offloaded() {
 			sum += f.Bytes
 		}
+	}
+	return sum
+}
+
+// unfinishedBytes returns the local disk space that unfinished work takes.
+func (s *keeper) unfinishedBytes() (sum int64) {
+	for _, f := range s.all() {
+		sum += f.unfinished.Load()
 	}
 	return sum
 }

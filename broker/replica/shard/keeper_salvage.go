@@ -83,7 +83,7 @@ func SalvageRetained(fsys vfs.FS, path string) (saved int, gone []LostRange, err
 	}
 	var rows []keptRow
 	err = queue.ReadRetained(fsys, dir, name.segment, name.indexSuffix(), func(q *queue.Queue, offset int64, r queue.Row) {
-		rows = append(rows, keptRow{r, q, offset})
+		rows = append(rows, keptRow{Row: r, queue: q, offset: offset})
 	})
 	if err != nil {
 		return 0, nil, fmt.Errorf("its index is damaged too, so move both files away and reset the groups past their messages: %w", err)

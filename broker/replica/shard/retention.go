@@ -127,7 +127,7 @@ func (s *reclaimer) scopes(now time.Time) (log, files scope) {
 	if v.Log > files.Log && s.starved() {
 		log = scope{Floor: entry.Floor{Log: v.Log, Letters: files.Letters}, unlogged: true}
 		if r.Letters <= r.Age {
-			log.Letters = max(log.Letters, v.Letters)
+			log.Letters = max(log.Letters, min(v.Letters, v.Released))
 		}
 		return log, files
 	}

@@ -5,27 +5,46 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// DeletesAt estimates when retention will delete a message that a topic stored at the given time. Both
-// times are in Unix milliseconds. It returns 0 if there is no estimate yet. It is safe for
-// concurrent use.
-func (s *Shard) DeletesAt(topic string, stored int64, now time.Time) int64 {
+// DeletesAt estimates when retention will delete a message that a topic stored at the given time. Both times are in Unix milliseconds.
+// unfinished says whether the message is unfinished work, and the estimate then assumes that the disk has space for it.
+// It returns 0 if there is no estimate yet. It is safe for concurrent use.
+func (s *Shard) DeletesAt(topic string, stored int64, unfinished bool, now time.Time) int64 {
+	at := s.finishedDeletesAt(topic, stored, now)
+	e, _ := s.catalog.Topic(topic)
+	mayStay := e.KeepFor() == 0 && e.Attributes[catalog.MessageType] != catalog.TypeLite && s.opts.KeepUnfinished > 0
+	if at == 0 || !unfinished || !mayStay || s.deleter.deletesUnlogged() {
+		return at
+	}
+	if byAge := s.voter.endsAt(stored, s.opts.retention().Age, now); at < byAge && !awaitsOperator(topic) {
+		return at // the size limit reaches it first
+	}
+	return max(at, s.voter.endsAt(stored, s.opts.KeepUnfinished, now))
+}
+
+func (s *Shard) finishedDeletesAt(topic string, stored int64, now time.Time) int64 {
 	r := s.opts.retention()
 	if strings.HasPrefix(topic, message.DeadPrefix) && r.Letters > r.Age {
-		return s.voter.letterDeletesAt(stored, now)
+		return s.voter.endsAt(stored, r.Letters, now)
 	}
 	e, _ := s.catalog.Topic(topic)
 	age, withSegment := e.KeepFor(), s.voter.segmentDeletesAt(stored, now)
+	if files := s.keeper.all(); len(files) > 0 && stored <= files[len(files)-1].Ended { // its segment is gone
+		withSegment = now.UnixMilli()
+	}
 	if own := max(stored+age.Milliseconds(), s.deleter.firstExpiry(age), now.UnixMilli()); age > r.Age || age > 0 && (withSegment == 0 || own < withSegment) {
 		return own
 	}
 	return withSegment
 }
 
-func (s *voter) letterDeletesAt(stored int64, now time.Time) int64 {
-	age := s.opts.retention().Letters.Milliseconds()
+// endsAt returns when the file or segment with a message that was stored at the given time is older than keepFor, or 0 for the
+// active segment.
+func (s *voter) endsAt(stored int64, keepFor time.Duration, now time.Time) int64 {
+	age := keepFor.Milliseconds()
 	for _, f := range s.kept.all() {
 		if f.Ended >= stored {
 			return max(f.Ended+age, now.UnixMilli())

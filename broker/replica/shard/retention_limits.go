@@ -40,6 +40,20 @@ type vote struct {
 	Aged    int64 `json:"aged"`    // the same by age alone
 	Letters int64 `json:"letters"` // the same for dead letters
 	Bytes   int64 `json:"bytes"`   // Retention.Bytes
+
+	// Keeps reports whether the replica keeps unfinished work. If so, it would still delete the work before Overdue because of
+	// its age, and that before Released for lack of space.
+	Keeps    bool  `json:"keeps,omitempty"`
+	Overdue  int64 `json:"overdue,omitempty"`
+	Released int64 `json:"released,omitempty"`
+}
+
+// releasing returns v with Overdue and Released set even if the replica keeps no unfinished work.
+func (v vote) releasing() vote {
+	if !v.Keeps {
+		v.Overdue, v.Released = v.Log, v.Log
+	}
+	return v
 }
 
 // keptFiles is the read-only view of the keeper's files. It is safe for concurrent use.
@@ -48,15 +62,19 @@ type keptFiles interface {
 	bytes() int64
 	limited(f *keptFile) bool
 	limitedBytes() int64
+	unfinishedBytes() int64
 }
 
 // voter works out what this replica would delete by its own clock and settings. It deletes nothing.
 type voter struct {
 	*env
 
-	role          role
-	clock         *clockWatch
-	disk          interface{ low() bool }
+	role  role
+	clock *clockWatch
+	disk  interface {
+		low() bool
+		spare() int64
+	}
 	kept          keptFiles
 	archivedBytes func() int64
 
@@ -64,8 +82,8 @@ type voter struct {
 }
 
 // voteFor returns what r deletes at the given time. A segment is beyond the limits if its newest message is older than
-// r.Age, or if it is the oldest while the log and the retained files exceed r.Bytes. The archive does not count, because
-// it must not push out messages. With tiered storage only the age counts. The active segment always stays.
+// r.Age, or if it is the oldest while the log and the retained files exceed r.Bytes. The archive and unfinished work do
+// not count, because they must not push out messages. With tiered storage only the age counts. The active segment always stays.
 // It is safe for concurrent use.
 func (s *voter) voteFor(r Retention, now time.Time) vote {
 	segs, bytes := s.log.Segments(), s.log.Bytes()
@@ -77,8 +95,10 @@ func (s *voter) voteFor(r Retention, now time.Time) vote {
 	}
 	aged := older(r.Age)
 	n, each := aged, bytes/int64(len(segs))
+	bytes -= s.archivedBytes()
+	unexpired := bytes - int64(aged)*each
 	if s.opts.Offloader == nil && r.Bytes > 0 {
-		bytes += min(s.kept.limitedBytes(), r.Bytes/2) - s.archivedBytes()
+		bytes += min(s.kept.limitedBytes()-s.kept.unfinishedBytes(), r.Bytes/2)
 		for n < len(segs)-1 && bytes-int64(n)*each > r.Bytes {
 			n++
 		}
@@ -96,6 +116,7 @@ func (s *voter) voteFor(r Retention, now time.Time) vote {
 	if n > 0 || r.Letters <= r.Age && len(s.kept.all()) == 0 {
 		v.Letters = segs[n].FirstPos
 	}
+	s.addUnfinished(&v, r, unexpired, now)
 	return v
 }
 

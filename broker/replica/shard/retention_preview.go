@@ -26,8 +26,8 @@ func (s *Shard) PreviewRetention(now time.Time, voters ...Retention) Expiry {
 	p := s.deleter.newPlan(agree(func(field func(vote) int64) int64 {
 		return majorityOf(voters, func(r Retention) int64 { return field(s.voter.voteFor(r, now)) })
 	}))
-	p.Now, p.movesFloor, p.groups = 0, true, s.offsets.ByTopic() // the topics' own retention does not depend on the limits
-	_ = p.make()                                                 // a queue whose index cannot be read is left out, as in a deletion
+	p.Now, p.movesFloor = 0, true // the topics' own retention does not depend on the limits
+	_ = p.make()                  // a queue whose index cannot be read is left out, as in a deletion
 	for i, seg := range p.segments[:len(p.segments)-1] {
 		if seg.FirstPos < p.Log {
 			e.Bytes, e.Before = e.Bytes+seg.EndPos-seg.FirstPos, p.segments[i+1].CreatedMillis

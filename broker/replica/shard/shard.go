@@ -51,7 +51,11 @@ type Options struct {
 	// LetterRetention is the retention period of dead letters. It has an effect only if it exceeds
 	// RetentionAge.
 	LetterRetention time.Duration
-	// Retention, if set, replaces the three limits above with ones that can change while the shard runs. It is called
+	// KeepUnfinished is how long unfinished work can stay, counted from when it was stored; see unfinished.go. If Work is nil,
+	// all groups are in use, and no dead letter has been resent.
+	KeepUnfinished time.Duration
+	Work           Work
+	// Retention, if set, replaces RetentionAge, RetentionBytes and LetterRetention with ones that can change while the shard runs. It is called
 	// from any goroutine and must not block.
 	Retention func() Retention
 	// Reserve is the reserve of the file system that holds Dir. If it is nil, the replica keeps its own in Dir.

@@ -104,10 +104,15 @@ func agree(majority func(field func(vote) int64) int64) vote {
 		Aged:    majority(func(v vote) int64 { return v.Aged }),
 		Letters: majority(func(v vote) int64 { return v.Letters }),
 		Bytes:   strictness(majority(func(v vote) int64 { return strictness(v.Bytes) })),
+
+		Keeps:    true,
+		Overdue:  majority(func(v vote) int64 { return v.releasing().Overdue }),
+		Released: majority(func(v vote) int64 { return v.releasing().Released }),
 	}
 	if v.Bytes == 0 { // a size limit that only a minority has does not tip the balance
 		v.Log = v.Aged
 	}
+	v.Overdue, v.Released = min(v.Overdue, v.Log), min(v.Released, v.Log)
 	return v
 }
 

@@ -17,6 +17,7 @@ func tallyOf(members *pb.ConfState, votes map[uint64]vote) *tally {
 
 func TestAgreedVote(t *testing.T) {
 	aged := func(pos int64) vote { return vote{Log: pos, Aged: pos} }
+	keeping := func(released int64) vote { return vote{Log: 90, Aged: 90, Keeps: true, Released: released} }
 	three := &pb.ConfState{Voters: []uint64{1, 2, 3}, Learners: []uint64{4}}
 	joint := &pb.ConfState{Voters: []uint64{1, 4, 5}, VotersOutgoing: []uint64{1, 2, 3}}
 	for name, c := range map[string]struct {
@@ -24,13 +25,18 @@ func TestAgreedVote(t *testing.T) {
 		votes   map[uint64]vote
 		want    vote
 	}{
-		"the median":      {three, map[uint64]vote{1: aged(90), 2: aged(10), 3: aged(20)}, aged(20)},
-		"a silent voter":  {three, map[uint64]vote{1: aged(90), 2: aged(10)}, aged(10)},
-		"a learner":       {three, map[uint64]vote{1: aged(90), 4: aged(90)}, vote{Paused: true}},
-		"outgoing voters": {joint, map[uint64]vote{1: aged(90), 2: aged(10), 4: aged(90)}, aged(10)},
-		"one size limit":  {three, map[uint64]vote{1: {Log: 90, Bytes: 5}, 2: aged(50), 3: {}}, vote{}},
-		"two size limits": {three, map[uint64]vote{1: {Log: 90, Bytes: 5}, 2: {Log: 40, Bytes: 8}, 3: {}}, vote{Log: 40, Bytes: 8}},
+		"the median":        {three, map[uint64]vote{1: aged(90), 2: aged(10), 3: aged(20)}, aged(20)},
+		"a silent voter":    {three, map[uint64]vote{1: aged(90), 2: aged(10)}, aged(10)},
+		"a learner":         {three, map[uint64]vote{1: aged(90), 4: aged(90)}, vote{Paused: true}},
+		"outgoing voters":   {joint, map[uint64]vote{1: aged(90), 2: aged(10), 4: aged(90)}, aged(10)},
+		"one full disk":     {three, map[uint64]vote{1: keeping(everything), 2: keeping(10), 3: keeping(0)}, keeping(10)},
+		"one keeps nothing": {three, map[uint64]vote{1: aged(90), 2: keeping(0)}, keeping(0)},
+		"two keep nothing":  {three, map[uint64]vote{1: aged(90), 2: aged(90), 3: keeping(0)}, aged(90)},
+		"one size limit":    {three, map[uint64]vote{1: {Log: 90, Bytes: 5}, 2: aged(50), 3: {}}, vote{}},
+		"two size limits":   {three, map[uint64]vote{1: {Log: 90, Bytes: 5}, 2: {Log: 40, Bytes: 8}, 3: {}}, vote{Log: 40, Bytes: 8}},
 	} {
+		c.want = c.want.releasing()
+		c.want.Keeps = true
 		if got := tallyOf(c.members, c.votes).agreedVote(); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/txn"
@@ -50,9 +51,19 @@ func (s *Shard) RejectEnd(w *txn.EndRequest, timeout int64) *Proposal {
 	}}
 }
 
-// CheckProposal returns a proposal that records a transaction status check. Send the check to the
-// producer only after the proposal succeeds.
-func (s *Shard) CheckProposal(c entry.TxnCheck) *Proposal {
+// CheckProposal returns a proposal that records a check of h, which is due. Send the check to the producer only after the
+// proposal succeeds. client names that producer, or is empty if there is none.
+//
+// A check that the producer will not receive does not count toward the limit, and is repeated at retryAt, in Unix milliseconds.
+// Its record is only evidence for the trail, and the result is nil if it needs none.
+func (s *Shard) CheckProposal(h *txn.Half, client string, received bool, retryAt int64) *Proposal {
+	c := entry.TxnCheck{Offset: h.Offset, Position: h.Position, Times: h.Checks + 1, Group: h.Group, Client: client}
+	if !received && !s.opts.Bug.Is(inject.CountMissedCheck) {
+		c.Times = entry.UncountedCheck
+		if isNews := s.txn.Postpone(h.Offset, retryAt); !isNews || !s.LogRequires(UnfinishedFormat) && s.deleter.heldBack(UnfinishedFormat) {
+			return nil
+		}
+	}
 	d := &Proposal{Keys: []uint64{halfKey(c.Offset)}}
 	d.Precondition = func(now int64) error {
 		c.AtMillis = now / 1000

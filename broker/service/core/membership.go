@@ -11,6 +11,8 @@ type Membership interface {
 	// Subscriptions and Consistent filled in.
 	Group(name string) (inspect.Group, bool)
 	Groups() []string
+	// FromWhere returns the consumeFromWhere of a group's consumers, or "".
+	FromWhere(group string) string
 	// ReportChangesTo has the name of a group added to the set whenever its consumers or their subscriptions change.
 	ReportChangesTo(*changed.Set)
 	TopicGroups(topic string) []string
@@ -39,6 +41,7 @@ func (s *Store) Membership() Membership {
 type NoClients struct{}
 
 func (NoClients) Group(string) (inspect.Group, bool) { return inspect.Group{}, false }
+func (NoClients) FromWhere(string) string            { return "" }
 func (NoClients) Groups() []string                   { return nil }
 func (NoClients) ReportChangesTo(*changed.Set)       {}
 func (NoClients) TopicGroups(string) []string        { return nil }

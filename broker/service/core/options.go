@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/contrailmq/contrail/broker/base/memory"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/control"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -76,6 +77,10 @@ type Options struct {
 	// SupportsFormat is passed on to the shard; see shard.Options.
 	SupportsFormat func(format int, nodes []uint64) bool
 	Siblings       shard.Siblings
+	// KeepUnfinished is how long unfinished work can outlive the retention; see shard.Options. IsUnused, if set, reports whether
+	// a consumer group is unused, so that its backlog is not such work.
+	KeepUnfinished time.Duration
+	IsUnused       func(*inspect.Group) bool
 	// HeldBack, if set, returns why a format version must not be used for the first time, or "" if it may.
 	HeldBack func(format int, replicas shard.Members) string
 	GapWait  time.Duration // see shard.Options

@@ -3,6 +3,7 @@ package core
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,9 +55,10 @@ type Store struct {
 	LastPulls   LastPulls
 	lost        lostReads
 
-	Stop    chan struct{}  // closed when the service stops
-	Workers sync.WaitGroup // goroutines that exit when Stop is closed
-	members atomic.Pointer[Membership]
+	Stop     chan struct{}  // closed when the service stops
+	Workers  sync.WaitGroup // goroutines that exit when Stop is closed
+	members  atomic.Pointer[Membership]
+	attached atomic.Bool
 }
 
 // NewStore returns a Store without a shard. Call Attach before using it.
@@ -107,6 +109,23 @@ func (s *Store) addDefaultProperty(name, value string) {
 func (s *Store) Attach(from *shard.Shard) {
 	s.Shard, s.Catalog, s.Index, s.Offsets = from, from.Catalog(), from.Index(), from.Offsets()
 	s.Deliveries, s.Timers, s.Txn, s.Locks = from.Deliveries(), from.Timers(), from.Txn(), from.Locks()
+	s.attached.Store(true)
+}
+
+// Attached reports whether Attach has been called. The shard's goroutines can call the service before that.
+func (s *Store) Attached() bool { return s.attached.Load() }
+
+// Await submits a batch, and waits for its result. The caller may read b afterwards, unless the error is shard.ErrUncertain.
+func (s *Store) Await(ctx context.Context, b *shard.Batch) error {
+	result := make(chan error, 1)
+	b.Done = func(b *shard.Batch) { result <- b.Err }
+	s.Shard.Submit(b)
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return errors.Join(shard.ErrUncertain, ctx.Err())
+	}
 }
 
 // Event records an event for the console.

@@ -47,7 +47,7 @@ func TestCheckResponseOnAnotherConnection(t *testing.T) {
 		r.Heartbeat(1, c, Identity{ClientID: "heir", Addr: "192.0.2.1:5000"}, &Heartbeat{Producers: []ProducerData{{"pg"}}})
 		r.CheckSent(2, c, "pg")
 		r.MarkResponded(netip.MustParseAddr(host), "pg")
-		if _, _, ok := r.PickChecker(2+checkTimeoutMillis, Sender{Group: "pg", ClientID: "gone"}); ok != want {
+		if _, ok := r.PickChecker(2+checkTimeoutMillis, Sender{Group: "pg", ClientID: "gone"}); ok != want {
 			t.Errorf("after a response from %s, picked = %v", host, ok)
 		}
 	}

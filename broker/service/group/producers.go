@@ -27,10 +27,19 @@ type producer struct {
 // database query.
 const checkTimeoutMillis = 10_000
 
-// silent reports whether the producer has failed to respond to a check in time. It is always false
-// for gRPC producers, which do not respond while the outcome is unknown.
+// silentSince returns the time of the oldest unanswered check, or 0. It is always 0 for gRPC producers, which do not respond
+// while the outcome is unknown.
+func (p *producer) silentSince(id *Identity) int64 {
+	if id.Protocol == "grpc" {
+		return 0
+	}
+	return p.waiting
+}
+
+// silent reports whether the producer has failed to respond to a check in time.
 func (p *producer) silent(now int64, id *Identity) bool {
-	return id.Protocol != "grpc" && p.waiting != 0 && now-p.waiting >= checkTimeoutMillis
+	since := p.silentSince(id)
+	return since != 0 && now-since >= checkTimeoutMillis
 }
 
 func (r *Registry) addProducerLocked(c Conn, cl *client, name string) {
@@ -110,11 +119,17 @@ func (p *producer) rank(now int64, id *Identity, s *Sender) int {
 	return askUnknown
 }
 
+// A Checker is the producer that PickChecker has picked.
+type Checker struct {
+	Member
+	IsSender    bool  // it sent the half message, and is responsive
+	SilentSince int64 // time of the oldest check that it should have responded to, in Unix ms; 0 if none
+}
+
 // PickChecker picks the producer for a transaction check. It prefers the sender of the half message,
-// and otherwise rotates among the best-ranked producers of the group. sent reports whether it
-// picked the sender and the sender is responsive. ok is false if there is no candidate. The caller
+// and otherwise rotates among the best-ranked producers of the group. ok is false if there is no candidate. The caller
 // must call CheckSent when it sends the check.
-func (r *Registry) PickChecker(now int64, s Sender) (m Member, sent, ok bool) {
+func (r *Registry) PickChecker(now int64, s Sender) (m Checker, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var best *producer
@@ -126,15 +141,16 @@ func (r *Registry) PickChecker(now int64, s Sender) (m Member, sent, ok bool) {
 			continue
 		}
 		if best == nil || cmp.Or(cmp.Compare(rank, first), cmp.Compare(p.turn, best.turn)) < 0 {
-			m, best, first = Member{c, *id}, p, rank
+			m.Member, best, first = Member{c, *id}, p, rank
 		}
 	}
 	if best == nil {
-		return Member{}, false, false
+		return m, false
 	}
 	r.turns++
 	best.turn = r.turns
-	return m, first == askSender, true
+	m.IsSender, m.SilentSince = first == askSender, best.silentSince(&m.ID)
+	return m, true
 }
 
 // LacksStream reports whether a client is registered with Identity.NoStream.

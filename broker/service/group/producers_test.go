@@ -32,7 +32,7 @@ func (p *producerFixture) join(protocol, id string) {
 func (p *producerFixture) check(s Sender, times ...int64) (ids []string) {
 	s.Group = "pg"
 	for _, now := range times {
-		m, _, _ := p.PickChecker(now, s)
+		m, _ := p.PickChecker(now, s)
 		p.CheckSent(now, m.Conn, s.Group)
 		ids = append(ids, m.ID.ClientID)
 	}
@@ -52,10 +52,10 @@ func TestCheckGoesToSender(t *testing.T) {
 			p.MarkTransactional(p.conns["txn"], "pg") // it responds that the outcome is still unknown
 		}
 	}
-	if _, sent, ok := p.PickChecker(1, Sender{Group: "pg", ClientID: "gone"}); sent || !ok {
-		t.Error("want a producer other than the sender; got sender, ok =", sent, ok)
+	if m, ok := p.PickChecker(1, Sender{Group: "pg", ClientID: "gone"}); m.IsSender || !ok {
+		t.Error("want a producer other than the sender; got sender, ok =", m.IsSender, ok)
 	}
-	if _, _, ok := p.PickChecker(1, Sender{Group: "other", ClientID: "txn"}); ok {
+	if _, ok := p.PickChecker(1, Sender{Group: "other", ClientID: "txn"}); ok {
 		t.Error("picked a producer of another group")
 	}
 }
@@ -134,7 +134,6 @@ func TestGRPCProducersMayBeSilent(t *testing.T) {
 	}
 }
 
-// A check that cannot be delivered would still count, until the transaction is discarded.
 func TestSenderWithoutStreamIsNotChecked(t *testing.T) {
 	p := producers("grpc", "sender", "other")
 	for _, want := range []string{"other", "sender"} {

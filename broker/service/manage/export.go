@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/contrailmq/contrail/broker/service/setting"
 )
 
 // Definitions returns the settings of at least the named topics and consumer groups, or of all if there are no names. It
@@ -23,7 +25,6 @@ func (m Manager) Definitions(withDefaults bool, only ...string) (out Definitions
 // definitions returns the definitions of k.existing, in a cluster with the given number of broker groups. Applying
 // them to that cluster changes nothing.
 func definitions[D Definition, C any](k *kind[C], brokerGroups int, withDefaults bool) (out []D, err error) {
-	defaults := k.Values(new(k.Default("")))
 	for _, name := range slices.Sorted(maps.Keys(k.existing)) {
 		have := k.existing[name]
 		values := Values{"name": name}
@@ -32,15 +33,16 @@ func definitions[D Definition, C any](k *kind[C], brokerGroups int, withDefaults
 		}
 		var varies []string
 		for _, s := range k.Settings {
-			distinct := map[string]bool{}
+			distinct, isUsed := map[string]bool{}, false
 			for _, c := range have {
 				values[s.Name] = s.Get(&c)
-				distinct[values[s.Name]] = true
+				distinct[values[s.Name]], isUsed = true, isUsed || k.Uses(&s, &c)
 			}
 			if len(distinct) > 1 {
 				varies = append(varies, s.Name)
 			}
-			if len(distinct) > 1 || !withDefaults && !isQueueCount(s.Name) && values[s.Name] == defaults[s.Name] {
+			isOmitted := !withDefaults && !isQueueCount(s.Name) || s.Type == setting.Number && values[s.Name] == setting.Unlimited
+			if len(distinct) > 1 || isOmitted && !isUsed {
 				delete(values, s.Name)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/setting"
 )
 
@@ -23,6 +24,12 @@ func (c *ResourceChange) ForceReason() string {
 			why = append(why, text)
 		case setting.WarnShorterRetention:
 			why = append(why, "its retention would become shorter")
+		case setting.WarnOrderBreaks:
+			why = append(why, inspect.DescribeOrderRisks([]inspect.OrderRisk{{Backlog: c.OrderedBacklog}}))
+		case setting.WarnOrderEnds:
+			why = append(why, "it would no longer be ordered, unless its entry has ordered: true")
+		case setting.WarnIndexStarts:
+			why = append(why, "its business IDs would be indexed, unless its entry has idFields: off")
 		}
 	}
 	return strings.Join(why, ", and ")
@@ -33,8 +40,11 @@ func (c *ResourceChange) ForceReason() string {
 func (c *ResourceChange) rejectedProducers() string {
 	for _, s := range c.Settings {
 		if s.Name == "type" {
-			return setting.RejectedProducers(strings.Split(s.From, " / "), s.To)
+			return setting.RejectedProducers(s.olds(), s.To)
 		}
 	}
 	return ""
 }
+
+// olds returns the old values of all broker groups.
+func (s *SettingChange) olds() []string { return strings.Split(s.From, " / ") }

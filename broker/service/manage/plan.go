@@ -28,7 +28,8 @@ type Brokers interface {
 	Catalog(in *inspect.BrokerGroup, only []string) (Catalog, error)
 	// InspectTopics returns the named topic if it exists, or all topics if name is empty.
 	InspectTopics(in *inspect.BrokerGroup, name string) ([]inspect.Topic, error)
-	// PreviewExpiry and PreviewDeletion are like InspectTopics, and also set Expiry and Parked, respectively.
+	// PreviewOrder, PreviewExpiry and PreviewDeletion are like InspectTopics, and also set OrderRisks, Expiry and Parked, respectively.
+	PreviewOrder(in *inspect.BrokerGroup, name string) ([]inspect.TopicPreview, error)
 	PreviewExpiry(in *inspect.BrokerGroup, name string, keepFor time.Duration) ([]inspect.TopicPreview, error)
 	PreviewDeletion(in *inspect.BrokerGroup, name string) ([]inspect.TopicPreview, error)
 	// InspectGroup returns a consumer group, or the zero Group if it does not exist.
@@ -65,6 +66,10 @@ type kind[C any] struct {
 	protect func(step *Step, given Values) ([]string, error)
 	// review checks the settings for one broker group, and adds warnings to step. old is nil if they are new there.
 	review func(step *Step, given Values, brokerGroup string, old, next *C) error
+	// note, if set, records in next what the user has stated although it is the default, and reports whether that changes next.
+	note func(next *C, stated Values) bool
+	// guard decides whether the whole step needs force. fromFile is false for a change that a user makes to a single name.
+	guard func(step *Step, fromFile bool) error
 	// put stores next. source is a broker group that already has the topic or consumer group, or "".
 	put func(in *inspect.BrokerGroup, source string, old, next *C) error
 }
@@ -192,6 +197,7 @@ func (k *kind[C]) plan(step *Step, all []inspect.BrokerGroup, given Values, mode
 		_, badSettings := k.With(base, given)
 		return parse.Join(err, badSettings, taken)
 	}
+	stated, fromFile := maps.Clone(given), mode == ModeMerge || mode == ModeReplace
 	if err := k.addDefaults(step, given, mode); err != nil {
 		return err
 	}
@@ -210,7 +216,9 @@ func (k *kind[C]) plan(step *Step, all []inspect.BrokerGroup, given Values, mode
 		if err != nil {
 			return parse.Join(err, taken)
 		}
-		if exists && maps.Equal(k.Values(&base), k.Values(&next)) {
+		// A file may list every default, as an exported spreadsheet does.
+		isNoted := k.note != nil && (source == "" || mode == ModeUpdate) && k.note(&next, stated)
+		if exists && !isNoted && maps.Equal(k.Values(&base), k.Values(&next)) {
 			continue
 		}
 		if err := k.review(step, given, name, olds[name], &next); err != nil {
@@ -238,7 +246,7 @@ func (k *kind[C]) plan(step *Step, all []inspect.BrokerGroup, given Values, mode
 		step.Action = ActionNone
 	}
 	step.Apply = func(name string) error { return k.put(named(all, name), source, olds[name], nexts[name]) }
-	return nil
+	return k.guard(step, fromFile)
 }
 
 // targetsOf returns the sorted names of the broker groups that have the topic or consumer group after the change.
@@ -261,7 +269,7 @@ func targetsOf[C any](all []inspect.BrokerGroup, have map[string]C, given Values
 
 // addDefaults adds to given the default of each setting that mode resets.
 func (k *kind[C]) addDefaults(step *Step, given Values, mode string) error {
-	defaults, varies := k.Values(new(k.Default(""))), setting.List(given["varies"])
+	defaults, varies := k.Defaults(), setting.List(given["varies"])
 	for _, name := range varies {
 		if _, ok := defaults[name]; !ok {
 			return fmt.Errorf("invalid varies %.40q: must be the name of a setting", name)
@@ -293,13 +301,16 @@ func (k *kind[C]) noteChanges(step *Step, old, next *C, isNew bool) {
 		if now, ok := to[s.Name]; !ok || was == now && !(isNew && s.Name == queues) {
 			continue
 		}
+		if isNew && s.Unset != nil && s.Unset(next) {
+			continue
+		}
 		if isNew {
 			was = ""
 		}
 		i := slices.IndexFunc(step.Settings, func(c SettingChange) bool { return c.Name == s.Name })
 		if i < 0 {
 			step.Settings = append(step.Settings, SettingChange{Name: s.Name, From: was, To: to[s.Name]})
-		} else if !slices.Contains(strings.Split(step.Settings[i].From, " / "), was) {
+		} else if !slices.Contains(step.Settings[i].olds(), was) {
 			step.Settings[i].From += " / " + was
 		}
 	}

@@ -32,7 +32,7 @@ func isQueueCount(name string) bool { return name == queues || name == readQueue
 func (s *snapshot) topicKind() kind[catalog.Topic] {
 	return kind[catalog.Topic]{
 		name: KindTopic, Table: setting.Topics, limit: service.TopicsMax, checkName: s.checkTopicName,
-		protect: s.protectRetention, review: s.reviewTopic,
+		protect: s.protectRetention, review: s.reviewTopic, guard: s.guardTopic,
 		put: func(in *inspect.BrokerGroup, source string, old, next *catalog.Topic) error {
 			if old == nil {
 				return s.client.CreateTopicIn(s.brokerGroups, source, in, next)

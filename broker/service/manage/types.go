@@ -12,7 +12,8 @@ type TopicDefinition struct {
 	Name string `json:"name"` // topic name
 	// NORMAL (the default), FIFO, DELAY, TRANSACTION, PRIORITY, MIXED or LITE. A change that rejects producers requires force.
 	Type *string `json:"type,omitempty"`
-	// Number of write queues in each broker group, 1 to 1024. A new topic has 8 by default.
+	// Number of write queues in each broker group, 1 to 1024. A new topic has 8 by default. A change requires force while an ordered
+	// consumer could notice.
 	Queues *int32 `json:"queues,omitempty"`
 	// Number of read queues in each broker group. If it is omitted, it grows with queues and never shrinks.
 	ReadQueues *int32 `json:"readQueues,omitempty"`
@@ -43,9 +44,11 @@ type TopicDefinition struct {
 
 // GroupDefinition holds the settings of a consumer group. Only the name is required.
 type GroupDefinition struct {
-	Name       string `json:"name"`                 // consumer group name
-	MaxRetries *int32 `json:"maxRetries,omitempty"` // retries before a message is dead-lettered; 16 by default
-	// Whether RocketMQ 5 consumers get the messages of each message group in order.
+	Name string `json:"name"` // consumer group name
+	// Retries before a message is dead-lettered. The default is 16, and no limit in an ordered group, which then lacks this field.
+	MaxRetries *int32 `json:"maxRetries,omitempty"`
+	// Whether RocketMQ 5 consumers get the messages of each message group in order. Consuming a FIFO topic turns it on, unless
+	// it was set to false. Turning it off in mode merge or replace requires force.
 	Ordered *bool `json:"ordered,omitempty"`
 	// Delays before retries, such as "1s,5s,1m", of which the last repeats, or the first delay, the multiplier and
 	// the longest delay, such as "exponential(5s,2,2h)". Empty for RocketMQ's delays.
@@ -145,7 +148,7 @@ type ResourceChange struct {
 	Error    string             `json:"error,omitempty"`  // why it is invalid or has failed
 	Fields   []parse.FieldError `json:"fields,omitempty"` // each invalid field of its definition, for a form
 	Settings []SettingChange    `json:"settings"`         // the settings that change
-	// Side effects: type-changes, keys-move, read-queues-stay, clients-rejected, consumers-online, messages-expire,
+	// Side effects: type-changes, keys-move, order-breaks, order-ends, index-starts, read-queues-stay, clients-rejected, consumers-online, messages-expire,
 	// shorter-retention, retention-kept, minutes-not-months, no-dedup-window, dedup-ends, dedup-ordered-keys or
 	// dedup-user-property.
 	Warnings   []string      `json:"warnings"`
@@ -158,6 +161,8 @@ type ResourceChange struct {
 	InfoPending bool `json:"infoPending,omitempty"`
 	// The stored messages that a change of keepFor deletes at once.
 	Expiry *inspect.TopicExpiry `json:"expiry,omitempty"`
+	// With the warning order-breaks, the messages that ordered consumers have yet to finish; absent if producers are merely sending.
+	OrderedBacklog int64 `json:"orderedBacklog,omitempty"`
 }
 
 // SettingChange is the change of one setting.

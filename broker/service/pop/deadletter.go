@@ -56,7 +56,7 @@ func (p *popOp) discardUndeliverable(t *queuePlan, again []delivery.Redelivery) 
 	for _, a := range again {
 		if !p.s.passes(p.filter, t.queue, a.Offset) {
 			passed = append(passed, a)
-		} else if p.req.DeadLetterExhausted && int64(a.Times) > int64(g.RetryMaxTimes) {
+		} else if p.req.DeadLetterExhausted && int64(a.Times) > int64(g.OrderedRetries()) {
 			dead = append(dead, a)
 		}
 	}

@@ -129,7 +129,7 @@ func (p *popOp) planByKey(t *queuePlan, plan *delivery.KeyPlan, n int, drain boo
 func (p *popOp) buryExhausted(t *queuePlan) bool {
 	g, _ := p.s.store.Catalog.Group(p.req.Group)
 	pick := t.pick.Split(func(m delivery.Picked) bool {
-		return p.req.DeadLetterExhausted && m.Times > max(int(g.RetryMaxTimes), 0)
+		return p.req.DeadLetterExhausted && m.Times > max(int(g.OrderedRetries()), 0)
 	})
 	if pick == nil {
 		return false

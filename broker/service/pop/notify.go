@@ -95,24 +95,6 @@ func (s *Service) Consumable(group string) bool {
 	return ok && g.ConsumeEnable || !ok && s.store.Opts.AutoCreateGroup
 }
 
-// Unpositioned reports whether topic has a read queue in which the group has no offset yet and retention has already
-// deleted messages. A pop with FromEnd starts at the last message of such a queue, so messages that arrive before the
-// group's first pop may be skipped.
-func (s *Service) Unpositioned(group, topic string) bool {
-	e, ok := s.store.Catalog.Topic(topic)
-	if !ok {
-		return false
-	}
-	queues := s.store.TopicQueues(e)
-	for id := range e.ReadQueues {
-		first, _, _ := queues.Queue(id).Bounds()
-		if first > 0 && !s.store.Shard.PopPosition(delivery.Key{Group: group, Topic: topic, QueueID: id}).Known {
-			return true
-		}
-	}
-	return false
-}
-
 func (s *Service) hasMessages(r *NotifyRequest, topic string, id int32) bool {
 	e, ok := s.store.Catalog.Topic(topic)
 	if !ok || e.Perm&catalog.PermRead == 0 {

@@ -36,7 +36,7 @@ type Request struct {
 	InvisibleMillis int64
 	PollMillis      int64 // how long to wait for messages, counted from BornMillis
 	BornMillis      int64 // creation time by the client's clock; 0 means now
-	FromEnd         bool  // a new group starts at the last message if retention has trimmed the queue
+	FromEnd         bool  // a new group skips the messages from before its creation; see shard.Shard.GroupStart
 	ExpressionType  string
 	Expression      string // empty matches all messages
 	Order           bool

@@ -210,18 +210,17 @@ func (p *popOp) planNormal(t *queuePlan, most int) error {
 	return p.takeRun(t, p.startOffset(t), room.Messages)
 }
 
-// startOffset returns the offset to read from, clamped to the queue's bounds. A group without an
-// offset starts at the first message, or at the last one if the request has FromEnd and retention
-// has trimmed the queue. Retry queues always start at the first message.
+// startOffset returns the offset to read from, clamped to the queue's bounds. A group without an offset starts at the first
+// message if the request asks for that, and in a retry queue. Otherwise it starts at shard.Shard.GroupStart.
 func (p *popOp) startOffset(t *queuePlan) int64 {
 	from, end, _ := t.queue.Bounds()
-	if t.position.Known {
+	switch {
+	case t.position.Known:
 		return min(max(t.position.Offset, from), end)
-	}
-	if !p.req.FromEnd || t.retry() || from == 0 {
+	case !p.req.FromEnd || t.retry() || message.IsLite(t.queue.ID):
 		return from
 	}
-	return max(end-1, from)
+	return p.s.store.Shard.GroupStart(p.req.Group, t.queue)
 }
 
 // takeRun reads up to n matching messages, starting at offset from, and appends them to the response.

@@ -1,6 +1,7 @@
 package setting
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -23,13 +24,15 @@ type group = catalog.Group
 // org.apache.rocketmq.common.SubscriptionGroupAttributes.
 var Groups = &Table[group]{
 	Settings: []Setting[group]{{
-		Name: "maxRetries", Columns: "retries retrymaxtimes 重试次数 最大重试次数",
-		Usage: "number of retries before a message is dead-lettered; remoting push consumers send their own maxReconsumeTimes, which wins",
-		Value: number(0, math.MaxInt32, func(g *group) int32 { return g.RetryMaxTimes }, func(g *group, n int32) { g.RetryMaxTimes = n }),
-	}, {
 		Name: "ordered", Columns: "consumemessageorderly 顺序消费 是否顺序消费",
-		Usage: "deliver the messages of each message group to RocketMQ 5 consumers in order",
-		Value: boolean(func(g *group) bool { return g.ConsumeMessageOrderly }, func(g *group, on bool) { g.ConsumeMessageOrderly = on }),
+		Usage: "deliver the messages of each message group to RocketMQ 5 consumers in order; a FIFO topic turns it on unless it is set to false",
+		Value: boolean(func(g *group) bool { return g.ConsumeMessageOrderly }, setOrdered),
+	}, {
+		// It follows ordered, because that decides its default.
+		Name: "maxRetries", Columns: "retries retrymaxtimes 重试次数 最大重试次数",
+		Usage: "number of retries before a message is dead-lettered, by default without limit in an ordered group; remoting push consumers send their own maxReconsumeTimes, which wins",
+		Value: Value[group]{Type: Number, Get: maxRetries, set: setMaxRetries},
+		Unset: func(g *group) bool { return !g.HasRetryLimit() },
 	}, {
 		Name: "orderByKey", Columns: "按键有序",
 		Usage:     "let a slow or failing message hold back only its own message group; also makes the group ordered",
@@ -75,9 +78,44 @@ var Groups = &Table[group]{
 		Name:  "liteResetOnUnsubscribe",
 		Value: toggle(lite.ResetOnUnsubscribe, "false", "true", func(g *group) bool { return lite.GroupOf(g).ResetOnUnsubscribe }),
 	}},
-	Default:    catalog.NewGroup,
-	others:     []Attribute{between(lite.ClientEvents, 10, math.MaxInt64)},
+	Default: catalog.NewGroup,
+	others: []Attribute{between(lite.ClientEvents, 10, math.MaxInt64), oneOf(catalog.StaysUnordered, "true"),
+		oneOf(catalog.LimitsRetries, "true")},
 	attributes: func(g *group) *map[string]string { return &g.Attributes },
+}
+
+func setOrdered(g *group, on bool) {
+	g.ConsumeMessageOrderly = on
+	attribute(catalog.StaysUnordered, "true")(g, !on)
+}
+
+// KeepUnordered records that a user has asked for an unordered group, which Groups.With cannot tell from the default. It reports
+// whether that changes g, which must be a result of With.
+func KeepUnordered(g *group, stated Values) bool {
+	if stated["ordered"] != "false" || g.Attributes[catalog.StaysUnordered] != "" {
+		return false
+	}
+	setOrdered(g, false)
+	return true
+}
+
+// Unlimited is the value of maxRetries in an ordered group that has no limit.
+const Unlimited = "unlimited"
+
+func maxRetries(g *group) string {
+	if g.RetriesWithoutLimit() {
+		return Unlimited
+	}
+	return strconv.Itoa(int(g.RetryMaxTimes))
+}
+
+func setMaxRetries(g *group, text string) error {
+	limit := number(0, math.MaxInt32, nil, func(g *group, n int32) { g.RetryMaxTimes = n })
+	if err := limit.set(g, cmp.Or(text, strconv.Itoa(catalog.DefaultRetries))); err != nil {
+		return err
+	}
+	attribute(catalog.LimitsRetries, "true")(g, text != "" && g.RetryMaxTimes == catalog.DefaultRetries && g.ConsumeMessageOrderly)
+	return nil
 }
 
 // toggle returns a boolean that is stored in an attribute as one of two words.

@@ -26,6 +26,8 @@ type Setting[C any] struct {
 	Format    int    // format version that all nodes need before its first use
 	Feature   string // its name in the error about Format
 
+	// Unset, if set, reports whether the setting has its default, which then depends on the other settings. The text "" restores it.
+	Unset func(*C) bool
 	// Conflict, if set, returns an error if the value does not fit the other settings.
 	Conflict func(*C) error
 	// Caution, if set, returns the code of a warning about the value, or "".
@@ -108,7 +110,23 @@ func (t *Table[C]) Cautions(old, next *C) (codes []string) {
 }
 
 // Uses reports whether a setting of c differs from its default.
-func (t *Table[C]) Uses(s *Setting[C], c *C) bool { return s.Get(c) != s.Get(new(t.Default(""))) }
+func (t *Table[C]) Uses(s *Setting[C], c *C) bool {
+	if s.Unset != nil {
+		return !s.Unset(c)
+	}
+	return s.Get(c) != s.Get(new(t.Default("")))
+}
+
+// Defaults returns the texts that restore the default of each setting.
+func (t *Table[C]) Defaults() Values {
+	defaults := t.Values(new(t.Default("")))
+	for _, s := range t.Settings {
+		if s.Unset != nil {
+			defaults[s.Name] = ""
+		}
+	}
+	return defaults
+}
 
 // Summaries describes the settings that c uses and that have a Summary.
 func (t *Table[C]) Summaries(c *C) (all []string) {

@@ -11,6 +11,9 @@ import (
 const (
 	WarnTypeChanges      = "type-changes"
 	WarnKeysMove         = "keys-move"
+	WarnOrderBreaks      = "order-breaks"
+	WarnOrderEnds        = "order-ends"
+	WarnIndexStarts      = "index-starts"
 	WarnReadQueuesStay   = "read-queues-stay"
 	WarnClientsRejected  = "clients-rejected"
 	WarnConsumersOnline  = "consumers-online"
@@ -27,6 +30,9 @@ const (
 var warningTexts = map[string]string{
 	WarnTypeChanges:      "gRPC producers whose messages do not match the new type will be rejected; a change to or from LITE rejects remoting producers too",
 	WarnKeysMove:         "some keys will go to different queues, which can break their order",
+	WarnOrderBreaks:      "some keys will go to different queues while ordered consumers are at work, so later messages can overtake earlier ones",
+	WarnOrderEnds:        "RocketMQ 5 consumers will no longer get the messages of a message group in order",
+	WarnIndexStarts:      "hashes of the business IDs in its messages will be stored in the trail",
 	WarnReadQueuesStay:   "the removed queues stay readable; lower readQueues once they are drained",
 	WarnClientsRejected:  "clients that need the removed permission will be rejected",
 	WarnMessagesExpire:   "stored messages that are older than the new retention will be deleted, even if unconsumed",

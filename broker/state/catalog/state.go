@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -16,6 +17,8 @@ import (
 type Entry struct {
 	Topic
 	CreatedPos int64 `json:"createdPos"`
+	// BySend reports that a send created the topic in this broker group, and nobody has changed it since. It is only a hint.
+	BySend bool `json:"bySend,omitempty"`
 }
 
 // State holds the topics, groups and settings applied from the log. Only one goroutine may modify
@@ -48,10 +51,11 @@ func NewState() *State {
 
 // PutTopic creates or updates a topic from its JSON encoding. pos is the log position of the command.
 func (s *State) PutTopic(body []byte, pos int64) (Entry, error) {
-	e := Entry{CreatedPos: pos}
-	if err := json.Unmarshal(body, &e.Topic); err != nil {
+	var e Entry
+	if err := json.Unmarshal(body, &e); err != nil {
 		return e, fmt.Errorf("decode topic: %w", err)
 	}
+	e.CreatedPos = pos
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if old := s.topics[e.Name]; old != nil {
@@ -120,14 +124,19 @@ func (s *State) WasDeleted(name string) bool {
 	return s.deleted[name]
 }
 
-// PutGroup creates or updates a group from its JSON encoding.
-func (s *State) PutGroup(body []byte) (Group, error) {
+// PutGroup creates or updates a group from its JSON encoding. millis is the timestamp of the command. It is a new group's creation
+// time, unless the command has an earlier one from another broker group. No later message has an earlier store time.
+func (s *State) PutGroup(body []byte, millis int64) (Group, error) {
 	var g Group
 	if err := json.Unmarshal(body, &g); err != nil {
 		return g, fmt.Errorf("decode group: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	g.CreatedMillis = min(cmp.Or(g.CreatedMillis, millis), millis)
+	if old := s.groups[g.Name]; old != nil {
+		g.CreatedMillis = old.CreatedMillis
+	}
 	s.groups[g.Name] = &g
 	s.version.Add(1)
 	return g, nil

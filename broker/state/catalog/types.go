@@ -55,6 +55,16 @@ type Group struct {
 	ConsumeTimeoutMinutes  int32               `json:"consumeTimeoutMinute"`
 	SubscriptionDataSet    []GroupSubscription `json:"subscriptionDataSet,omitempty"`
 	Attributes             map[string]string   `json:"attributes,omitempty"`
+
+	// CreatedMillis is when the group was created in the cluster, or 0 if a release before 0.8.0 stored it. It is not a setting:
+	// no request can change it, and checkpoints' hashes leave it out, because replicas may differ in the second case.
+	CreatedMillis int64 `json:"createdAt,omitempty"`
+}
+
+// Settings returns the group as RocketMQ's tools know it.
+func (g Group) Settings() Group {
+	g.CreatedMillis = 0
+	return g
 }
 
 // RetryPolicy is RocketMQ's GroupRetryPolicy.
@@ -95,7 +105,7 @@ func NewTopic(name string, queues int32) Topic {
 func NewGroup(name string) Group {
 	return Group{
 		Name: name, ConsumeEnable: true, ConsumeFromMinEnable: true, ConsumeBroadcastEnable: true,
-		RetryQueues: 1, RetryMaxTimes: 16, WhichBrokerWhenSlow: 1, NotifyIDsChangedEnable: true,
+		RetryQueues: 1, RetryMaxTimes: DefaultRetries, WhichBrokerWhenSlow: 1, NotifyIDsChangedEnable: true,
 		ConsumeTimeoutMinutes: 15,
 	}
 }

@@ -10,9 +10,6 @@ import (
 // MaxLevel is the highest delay level of RocketMQ's default messageDelayLevel.
 const MaxLevel = 18
 
-// DefaultRetryTimes is the default for a group's retryMaxTimes.
-const DefaultRetryTimes = 16
-
 // levelMillis holds the delays of levels 1 to MaxLevel. It is also the default retry policy.
 var levelMillis = [MaxLevel]int64{
 	1_000, 5_000, 10_000, 30_000, 60_000, 120_000, 180_000, 240_000, 300_000, 360_000, 420_000, 480_000, 540_000,

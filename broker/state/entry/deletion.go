@@ -20,6 +20,8 @@ type Floor struct {
 	Log int64 `json:"log"`
 	// Letters applies to the resent copies of dead letters, which are kept to prevent a second resend.
 	Letters int64 `json:"letters"`
+	// KeepsRetries records that all replicas can copy the messages of retry topics. It is never cleared.
+	KeepsRetries bool `json:"keepsRetries,omitempty"`
 }
 
 // Reason says why messages were deleted.
@@ -27,9 +29,9 @@ type Reason string
 
 // The reasons.
 const (
-	ByAge      Reason = "age"      // log.keepFor or log.keepDeadLettersFor
+	ByAge      Reason = "age"      // log.keepFor, log.keepDeadLettersFor or log.keepUnfinishedFor
 	ByTopicAge Reason = "keepFor"  // the topic's own retention
-	BySize     Reason = "size"     // log.keepBytes, before their time
+	BySize     Reason = "size"     // before their time: log.keepBytes, or no disk space for unfinished work
 	Earlier    Reason = "unlogged" // they were already gone when the log started to record deletions
 )
 

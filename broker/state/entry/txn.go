@@ -76,10 +76,13 @@ type TxnCheck struct {
 	Offset   int64 // queue offset of the half message
 	Position int64 // log position of the half message
 	AtMillis int64 // time of the check, by the leader's clock
-	Times    int32 // number of checks so far, including this one
+	Times    int32 // number of checks so far, including this one, or UncountedCheck
 	Group    string
 	Client   string // ID of the producer that was asked; "" if none of the group was connected
 }
+
+// UncountedCheck is the Times of a check that no producer received. Applying it changes nothing.
+const UncountedCheck = 0
 
 const txnCheckSize = 8 + 8 + 8 + 4
 

@@ -107,7 +107,7 @@ func describeDecision(d entry.TxnDecision) string {
 }
 
 // CanCheck returns an error unless c can be applied: the half message must be open, belong to
-// c.Group, and have had exactly c.Times-1 checks.
+// c.Group, and have had exactly c.Times-1 checks, unless c does not count.
 func (t *Table) CanCheck(c *entry.TxnCheck) error {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -123,7 +123,7 @@ func (t *Table) canCheckLocked(c *entry.TxnCheck) error {
 	if name := t.groups[s.group].name; c.Group != name {
 		return fmt.Errorf("cannot check transaction %d with group %q: it belongs to group %q", c.Offset, c.Group, name)
 	}
-	if c.Times != s.checks+1 {
+	if c.Times != s.checks+1 && c.Times != entry.UncountedCheck {
 		return fmt.Errorf("cannot check transaction %d: check number %d is out of sequence (checks so far: %d)",
 			c.Offset, c.Times, s.checks)
 	}

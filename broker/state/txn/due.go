@@ -1,6 +1,8 @@
 package txn
 
 import (
+	"math/bits"
+
 	"github.com/contrailmq/contrail/broker/state/dueheap"
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
@@ -10,7 +12,7 @@ import (
 type Settings struct {
 	TimeoutMillis  int64 // minimum delay before the first check
 	IntervalMillis int64 // delay between checks, and between the last check and discarding
-	ChecksMax      int32
+	ChecksMax      int32 // checks that a producer has received
 	MaxAgeMillis   int64 // age at which a half message is discarded, regardless of its checks
 }
 
@@ -95,10 +97,33 @@ func (s *Settings) dueTime(stored, immunity, checked int64, checks int32) int64 
 }
 
 // Next returns the time at which h is next due, in Unix milliseconds, and whether it will then be
-// discarded instead of checked.
-func (s *Settings) Next(h *Half) (at int64, discard bool) {
+// discarded instead of checked. Only the leader knows that a check was postponed.
+func (t *Table) Next(s Settings, h *Half) (at int64, discard bool) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
 	at = s.dueTime(h.StoredMillis, h.ImmunityMillis, h.LastCheckMillis, h.Checks)
+	if i, open := t.open[h.Offset]; open && t.schedule != nil && t.slots[i].missed > 0 {
+		at = t.slots[i].wake
+	}
 	return at, s.shouldDiscard(at, h)
+}
+
+// recordedMisses is how many missed checks in a row are all recorded. After those, only each doubling of their number is.
+const recordedMisses = 16
+
+// Postpone makes Due return a half message again at the given time, because no producer received its check. It reports whether
+// that is worth a record, which it is less and less often as an outage goes on.
+func (t *Table) Postpone(offset, until int64) (isNews bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	i, open := t.open[offset]
+	if !open || t.schedule == nil {
+		return false
+	}
+	s := &t.slots[i]
+	s.missed++
+	t.wakeLocked(i, min(until, s.stored+t.schedule.settings.MaxAgeMillis))
+	return s.missed <= recordedMisses || bits.OnesCount32(s.missed) == 1
 }
 
 // DropSchedule discards the check schedule, which only the leader needs. Due rebuilds it.

@@ -30,6 +30,7 @@ func (t *Table) ValidateEnd(now, timeout int64, w *EndRequest) error {
 func FinalMessage(v message.View, d entry.TxnDecision) (message.Draft, error) {
 	draft := message.DraftOf(v)
 	draft.SysFlag, draft.PreparedOffset = v.SysFlag()&^message.FlagTxMask, v.QueueOffset()
+	draft.Properties = message.Without(draft.Properties, message.PropResentFrom, message.PropResentBy) // see Reopened
 	if d == entry.TxnDiscarded {
 		draft.Topic, draft.QueueID = []byte(DiscardTopic), 0
 		return draft, nil
@@ -45,4 +46,18 @@ func FinalMessage(v message.View, d entry.TxnDecision) (message.Draft, error) {
 	draft.Properties = message.Without(draft.Properties, message.PropTranMsg, message.PropRealTopic,
 		message.PropRealQueueID, message.PropTxnClient)
 	return draft, nil
+}
+
+// Reopened returns the half message that continues a discarded transaction. id is the offset message ID of the discarded message v,
+// and by names the user who asked for it, if any. The draft aliases v.
+func Reopened(v message.View, id, by string) message.Draft {
+	draft := message.DraftOf(v)
+	draft.Topic, draft.QueueID, draft.PreparedOffset = []byte(HalfTopic), 0, 0
+	draft.SysFlag = v.SysFlag()&^message.FlagTxMask | message.FlagTxPrepared
+	draft.Properties = message.Without(draft.Properties, PropImmunity) // its local transaction has had that time
+	draft.More = message.AppendProperty(nil, message.PropResentFrom, id)
+	if by != "" {
+		draft.More = message.AppendProperty(draft.More, message.PropResentBy, by)
+	}
+	return draft
 }

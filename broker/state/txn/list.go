@@ -12,6 +12,7 @@ type slot struct {
 	wake             int64 // scheduled due time, or 0; used only by the leader and not saved
 	size, checks     int32
 	group            int32
+	missed           uint32 // checks in a row that no producer received; used only by the leader and not saved
 	// see Half.Sum; not saved, because the saved form must depend only on the log and old checkpoints lack it
 	sum      uint32
 	all, own link // links in the table's list and in the producer group's list

@@ -219,12 +219,12 @@ func (t *Table) dropLocked(i int32) {
 func (t *Table) Check(c *entry.TxnCheck) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if err := t.canCheckLocked(c); err != nil {
+	if err := t.canCheckLocked(c); err != nil || c.Times == entry.UncountedCheck {
 		return err
 	}
 	i := t.open[c.Offset]
 	s := &t.slots[i]
-	s.checks, s.checked = c.Times, c.AtMillis
+	s.checks, s.checked, s.missed = c.Times, c.AtMillis, 0
 	t.counts.ChecksAsked++
 	t.scheduleLocked(i)
 	return nil

@@ -49,14 +49,14 @@ func (a *clusterClient) retireGroupCommand() *cobra.Command {
 		func(name string) error {
 			if undo {
 				a.change.Change = inspect.UnretireGroup
-				return a.report("broker group "+name+" gets new messages again",
-					a.Change(inspect.ClusterChange{Kind: inspect.UnretireGroup, Group: name}))
+				return a.request("broker group "+name+" gets new messages again",
+					inspect.ClusterChange{Kind: inspect.UnretireGroup, Group: name, Force: force})
 			}
 			return a.request("retired broker group "+name+"; once it is consumed, run contrail cluster remove-group "+name,
 				inspect.ClusterChange{Kind: inspect.RetireGroup, Group: name, Force: force})
 		})
 	c.Flags().BoolVar(&undo, "undo", false, "route new messages to the group again")
-	c.Flags().BoolVar(&force, "force", false, "retire the group even if a topic is in no other group, or a group does not respond")
+	c.Flags().BoolVar(&force, "force", false, "go ahead even if ordered messages could be overtaken, a topic is in no other group, or a group does not respond")
 	return c
 }
 

@@ -53,8 +53,13 @@ func Command() *cobra.Command {
 	resend.Flags().BoolVar(&r.Again, "again", false, "also resend dead letters that were already resent")
 	resend.Flags().StringVar(&r.By, "by", "", "name of the operator, recorded in the trail")
 	change.flags(resend.Flags())
-	connect.AcceptsToken(list, resend)
-	c.AddCommand(list, connect.Ignores(resend, "limit"), exportCommand(), w.errorsCommand())
+	mark := &cobra.Command{
+		Use: "mark GROUP OFFSET…", Short: "Mark dead letters as handled without a resend, so that they expire with the other messages",
+		Args: cli.ArgsFromUse, Example: "  contrail dlq mark billing 0 1 2",
+		RunE: func(cmd *cobra.Command, args []string) error { return w.mark(cmd.OutOrStdout(), args[0], args[1:]) },
+	}
+	connect.AcceptsToken(list, resend, mark)
+	c.AddCommand(list, connect.Ignores(resend, "limit"), connect.Ignores(mark, "limit"), exportCommand(), w.errorsCommand())
 	w.Flags(c)
 	return c
 }

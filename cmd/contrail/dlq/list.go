@@ -82,7 +82,7 @@ func (w *client) list(out io.Writer, group string, l listFilter) error {
 		terminal.WriteRow(t, "DEAD-LETTERED", "BROKER", "OFFSET", "TOPIC", "UNIQ_KEY", "KEYS", "ATTEMPTS", "RESENT", "REASON")
 		for _, d := range found {
 			terminal.WriteRow(t, terminal.FormatMillis(d.Stored), d.Broker, strconv.FormatInt(d.Offset, 10), d.Topic, d.UniqKey, d.BusinessID.Or(d.Keys),
-				strconv.Itoa(int(d.Attempts)), terminal.FormatTime(d.Resent), cmp.Or(d.Reason, "-"))
+				strconv.Itoa(int(d.Attempts)), resentCell(&d), cmp.Or(d.Reason, "-"))
 		}
 	})
 }
@@ -197,3 +197,11 @@ func (w *client) dropHidden(g *inspect.BrokerGroup, group string, page *api.Dead
 }
 
 func lettersPath(group string) string { return "/api/v1/dead-letters/" + url.PathEscape(group) }
+
+// resentCell returns when a dead letter was resent, or that it needs no resend.
+func resentCell(d *inspect.DeadLetter) string {
+	if d.Handled && d.Resent == 0 {
+		return "handled"
+	}
+	return terminal.FormatTime(d.Resent)
+}

@@ -15,26 +15,35 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// resend resends the dead letters at the given offsets and prints each outcome.
-func (w *client) resend(out io.Writer, group string, offsets []string, r admin.Resend) error {
+// lettersAt returns the selected broker group and the offsets of dead letters in it. action, such as "resent", is for the error.
+func (w *client) lettersAt(offsets []string, action string) (*inspect.BrokerGroup, []int64, error) {
 	parsed := make([]int64, len(offsets))
 	for i, o := range offsets {
 		n, err := strconv.ParseInt(o, 10, 64)
 		if err != nil || n < 0 {
-			return fmt.Errorf("invalid offset %q: must be a non-negative integer; nothing was resent", o)
+			return nil, nil, fmt.Errorf("invalid offset %q: must be a non-negative integer; nothing was %s", o, action)
 		}
 		parsed[i] = n
 	}
 	groups, err := w.SelectedGroups()
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	if len(groups) != 1 {
-		return fmt.Errorf("offsets are specific to a broker group; choose exactly one of %v with --groups", manage.GroupNames(groups))
+		return nil, nil, fmt.Errorf("offsets are specific to a broker group; choose exactly one of %v with --groups", manage.GroupNames(groups))
+	}
+	return &groups[0], parsed, nil
+}
+
+// resend resends the dead letters at the given offsets and prints each outcome.
+func (w *client) resend(out io.Writer, group string, offsets []string, r admin.Resend) error {
+	in, parsed, err := w.lettersAt(offsets, "resent")
+	if err != nil {
+		return err
 	}
 	var done []inspect.Resent
 	for _, n := range parsed {
-		result, err := w.resendLetter(&groups[0], group, n, r)
+		result, err := w.resendLetter(in, group, n, r)
 		if err != nil {
 			return errors.Join(w.showResent(out, done, len(parsed)), fmt.Errorf("offset %d: %w", n, err))
 		}

@@ -3,6 +3,7 @@ package pending
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -21,18 +22,22 @@ import (
 
 // TxnCommand returns the "contrail txn" command.
 func TxnCommand() *cobra.Command {
-	w, group := &brokerClient{}, ""
-	c := &cobra.Command{Use: "txn", Short: "List and resolve open transactions"}
+	w, q := &brokerClient{}, inspect.TransactionQuery{}
+	c := &cobra.Command{Use: "txn", Short: "List and resolve open or discarded transactions"}
 	w.Flags(c)
 	list := &cobra.Command{
 		Use: "list", Short: "List open transactions, oldest first", Args: cli.ArgsFromUse,
 		Example: "  contrail txn list --producer-group checkout",
-		RunE:    func(cmd *cobra.Command, _ []string) error { return w.listTransactions(cmd.OutOrStdout(), group) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return w.listTransactions(cmd.OutOrStdout(), q) },
 	}
-	list.Flags().StringVar(&group, "producer-group", "", "only transactions of this producer group")
+	list.Flags().StringVar(&q.Group, "producer-group", "", "only transactions of this producer group")
+	list.Flags().BoolVar(&q.Discarded, "discarded", false, "list the discarded transactions that still need a decision")
 	c.AddCommand(list)
-	for decision, short := range map[string]string{"commit": "Commit an open transaction whose producer is gone, which delivers its message",
-		"rollback": "Roll back an open transaction whose producer is gone, which drops its message"} {
+	for decision, short := range map[string]string{
+		inspect.DecideCommit:   "Commit an open or discarded transaction, which delivers its message",
+		inspect.DecideRollback: "Roll back an open or discarded transaction, which drops its message",
+		inspect.DecideCheck:    "Check a discarded transaction with its producers again",
+	} {
 		var offset, position int64
 		d := &cobra.Command{
 			Use: decision, Short: short, Args: cli.ArgsFromUse, Example: cli.Example("txn", decision, "--offset 17 --position 40960"),
@@ -48,18 +53,22 @@ func TxnCommand() *cobra.Command {
 	return c
 }
 
-func (w *brokerClient) listTransactions(out io.Writer, group string) error {
+func (w *brokerClient) listTransactions(out io.Writer, of inspect.TransactionQuery) error {
 	all := inspect.TransactionList{Halves: []inspect.Transaction{}}
 	fromConsole := func() error {
 		q := w.limitQuery()
-		q.Set("producerGroup", group)
+		q.Set("producerGroup", of.Group)
+		if of.Discarded {
+			q.Set("discarded", "true")
+		}
 		err := w.View.Get("/api/v1/transactions", q, &all)
 		if w.Limit == 0 {
 			all.Halves = []inspect.Transaction{}
 		}
 		return err
 	}
-	if err := cli.Gather(&w.BrokerClient, wire.Transactions, all.Add, fromConsole, rpc.Field{Name: "producerGroup", Value: group}); err != nil {
+	fields := []rpc.Field{{Name: "producerGroup", Value: of.Group}, {Name: "discarded", Value: strconv.FormatBool(of.Discarded)}}
+	if err := cli.Gather(&w.BrokerClient, wire.Transactions, all.Add, fromConsole, fields...); err != nil {
 		return err
 	}
 	head := fmt.Sprintf("%s open; in total %d started, %d committed, %d rolled back, %d discarded, %s",
@@ -68,13 +77,35 @@ func (w *brokerClient) listTransactions(out io.Writer, group string) error {
 	if w.View.Team() {
 		head = teamTotal(format.Plural(all.Open, "transaction")+" open", all.Incomplete)
 	}
+	if of.Discarded {
+		all.Halves = slices.DeleteFunc(all.Halves, func(h inspect.Transaction) bool { return !h.Discarded }) // during an upgrade
+		head = describeDiscarded(&all, w.Limit)
+	}
 	return w.Show(out, all, head, func(t io.Writer) {
 		terminal.WriteRow(t, "SINCE", "BROKER", "OFFSET", "POSITION", "TOPIC", "PRODUCER GROUP", "CHECKS", "UNIQ_KEY")
 		for _, h := range all.Halves {
 			terminal.WriteRow(t, terminal.FormatMillis(h.Stored), h.Broker, strconv.FormatInt(h.Offset, 10), strconv.FormatInt(h.Position, 10),
-				h.Topic, h.Group, strconv.Itoa(int(h.Checks)), h.UniqKey)
+				h.Topic, h.Group, checksOf(&h), h.UniqKey)
 		}
 	})
+}
+
+func describeDiscarded(list *inspect.TransactionList, limit int) string {
+	head := format.Plural(len(list.Halves), "discarded transaction") + " without a decision"
+	if list.Incomplete || len(list.Halves) >= limit {
+		head += "; there may be more"
+	}
+	if len(list.Halves) > 0 {
+		head += "; use txn check, txn commit or txn rollback"
+	}
+	return head
+}
+
+func checksOf(h *inspect.Transaction) string {
+	if h.Discarded {
+		return "-"
+	}
+	return strconv.Itoa(int(h.Checks))
 }
 
 func (w *brokerClient) decide(out io.Writer, decision string, offset, position int64) error {

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/format"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/service/setting"
@@ -58,12 +60,19 @@ func (n *topicCreator) run(cmd *cobra.Command, name string) error {
 			return err
 		}
 	}
+	isChecked := source == "" // a new topic has no keys to move
 	for i := range chosen {
 		if _, exists := has[chosen[i].Name]; exists {
 			continue
 		}
 		if source != "" && n.View.Active() { // its consumer groups have to be copied, which may be other teams'
 			return fmt.Errorf("topic %s exists, but not in %s; add it there with contrail topic set %[1]s --extend-to %[2]s", name, chosen[i].Name)
+		}
+		if !isChecked {
+			if err := n.checkOrder(all, has, name, chosen[i].Name); err != nil {
+				return err
+			}
+			isChecked = true
 		}
 		if n.View.Token() {
 			if has, err = createInConsole(n.brokerClient, api.KindTopic, name, given, n.topicSettings); err != nil {
@@ -81,6 +90,16 @@ func (n *topicCreator) run(cmd *cobra.Command, name string) error {
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "topic %s is in %s\n", name, describeByBrokerGroup(has, DescribeTopic))
 	return err
+}
+
+// checkOrder returns an error if extending a topic to another broker group could reorder its keys.
+func (n *topicCreator) checkOrder(all []inspect.BrokerGroup, has map[string]catalog.Topic, name, to string) error {
+	risks, err := manage.OrderRisks(&n.Client, all, slices.Sorted(maps.Keys(has)), name)
+	if err != nil || len(risks) == 0 {
+		return err
+	}
+	return fmt.Errorf("topic %s is not in %s yet: %s, or run contrail topic set %[1]s --extend-to %[2]s --force", name, to,
+		inspect.DescribeOrderRisks(risks))
 }
 
 // checkExisting returns the existing topic t, or an error if a given setting differs from that in wanted. Clients and
@@ -159,7 +178,7 @@ func (g *groupCreator) run(out io.Writer, name string) error {
 		if err = cmp.Or(err, setting.Groups.Check(&old, &next)); err != nil {
 			return fmt.Errorf("consumer group %s: %w", name, err)
 		}
-		if exists && maps.Equal(setting.Groups.Values(&old), setting.Groups.Values(&next)) {
+		if isNoted := setting.KeepUnordered(&next, g.settings()); exists && !isNoted && maps.Equal(setting.Groups.Values(&old), setting.Groups.Values(&next)) {
 			continue
 		}
 		if g.View.Token() {

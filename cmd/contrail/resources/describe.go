@@ -53,7 +53,9 @@ func settingsOf(t *inspect.Topic) *catalog.Topic {
 // DescribeGroup summarizes a consumer group's retry policy and any unusual settings.
 func DescribeGroup(g *catalog.Group) string {
 	words := []string{"no retries"}
-	if g.RetryMaxTimes != 0 {
+	if g.RetriesWithoutLimit() {
+		words[0] = "retried without limit" + describeBackoff(g)
+	} else if g.RetryMaxTimes != 0 {
 		words[0] = "retried up to " + format.Plural(g.RetryMaxTimes, "time") + describeBackoff(g)
 	}
 	if g.ConsumeMessageOrderly && g.OrdersByKey() {

@@ -42,9 +42,9 @@ type maskedBroker struct {
 }
 
 // DeletesAt implements Retention.
-func (b maskedBroker) DeletesAt(topic string, storedMillis int64) int64 {
+func (b maskedBroker) DeletesAt(group, topic string, storedMillis int64) int64 {
 	if r, ok := b.all.(Retention); ok {
-		return r.DeletesAt(topic, storedMillis)
+		return r.DeletesAt(group, topic, storedMillis)
 	}
 	return 0
 }
@@ -142,8 +142,8 @@ func (o maskedOperator) Scheduled(limit int) (inspect.ScheduledList, error) {
 	return list, err
 }
 
-func (o maskedOperator) Transactions(group string, limit int) inspect.TransactionList {
-	list := o.all.Transactions(group, limit)
+func (o maskedOperator) Transactions(q inspect.TransactionQuery) inspect.TransactionList {
+	list := o.all.Transactions(q)
 	list.Halves = Only(list.Halves, func(h *inspect.Transaction) bool { return o.hide(h.Topic, &h.Keys) })
 	return list
 }

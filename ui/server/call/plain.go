@@ -12,6 +12,7 @@ type (
 	// plainActions returns no keys or bodies, and acts on names for which the handlers check the user's rights.
 	plainActions interface {
 		Resend(group string, l api.LetterRef, change *inspect.LetterChange, again bool, by string) (inspect.Resent, error)
+		MarkLetters(group string, m *api.MarkLetters) error
 		PlanReset(group, topic string, queue int32, millis, offset int64) ([]api.ResetPlace, error)
 		Reset(group string, to api.ResetTo) error
 		CloneOffsets(from, to, topic string) ([]string, error)

@@ -45,6 +45,8 @@ type Letters interface {
 	DeadLetters(broker, group string, from int64, limit int) (inspect.DeadLetterList, error)
 	// Resend redelivers a dead letter to its group, applying change if it is not nil.
 	Resend(group string, l api.LetterRef, change *inspect.LetterChange, again bool, by string) (inspect.Resent, error)
+	// MarkLetters marks dead letters as handled.
+	MarkLetters(group string, m *api.MarkLetters) error
 }
 
 // Resets changes the offsets of consumer groups.
@@ -63,7 +65,7 @@ type Resets interface {
 type Waiting interface {
 	Scheduled(limit int) (inspect.ScheduledList, error)
 	Cancel(topic, handle string) (api.Cancelled, error)
-	Transactions(group string, limit int) inspect.TransactionList
+	Transactions(q inspect.TransactionQuery) inspect.TransactionList
 	Decide(d *api.DecideTransaction) error
 }
 
@@ -144,5 +146,5 @@ type Step = manage.Step
 // Retention is optionally implemented by a Broker. DeletesAt returns when retention will delete a
 // message that was stored at the given time, or 0 if that cannot be predicted. Both are in Unix ms.
 type Retention interface {
-	DeletesAt(topic string, storedMillis int64) int64
+	DeletesAt(group, topic string, storedMillis int64) int64
 }

@@ -247,7 +247,7 @@ func setTiming(m *trail.Message) {
 	if m.ID == "" {
 		m.ID = m.OffsetID
 	}
-	if m.ReconsumeTimes > 0 || m.Owner() == "" || m.Dead() {
+	if !m.MayBeResent() {
 		m.ResentFrom, m.ResentBy, m.ResentChange = "", "", ""
 	}
 	m.ResolvePopGroup()

@@ -122,11 +122,14 @@ func (o teamOperator) Scheduled(limit int) (inspect.ScheduledList, error) {
 }
 
 // Transactions searches the oldest MaxLimit transactions.
-func (o teamOperator) Transactions(group string, limit int) inspect.TransactionList {
-	all := o.all.Transactions(group, MaxLimit)
+func (o teamOperator) Transactions(q inspect.TransactionQuery) inspect.TransactionList {
+	all := o.all.Transactions(inspect.TransactionQuery{Group: q.Group, Discarded: q.Discarded, Limit: MaxLimit})
 	own := Only(all.Halves, func(h *inspect.Transaction) bool { return o.t.SeesTopic(h.Topic) })
-	return inspect.TransactionList{Open: int64(len(own)), Halves: own[:min(len(own), limit)],
-		Incomplete: len(all.Halves) == MaxLimit}
+	list := inspect.TransactionList{Halves: own[:min(len(own), q.Limit)], Incomplete: all.Incomplete || len(all.Halves) == MaxLimit}
+	if !q.Discarded {
+		list.Open = int64(len(own))
+	}
+	return list
 }
 
 // teamControls shows a team user only its own quota and those of its topics.

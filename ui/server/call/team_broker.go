@@ -36,9 +36,9 @@ func TrailStatus(ctx context.Context, s trail.Status) trail.Status {
 }
 
 // DeletesAt implements Retention.
-func (b teamBroker) DeletesAt(topic string, storedMillis int64) int64 {
+func (b teamBroker) DeletesAt(group, topic string, storedMillis int64) int64 {
 	if r, ok := b.t.broker.(Retention); ok {
-		return r.DeletesAt(topic, storedMillis)
+		return r.DeletesAt(group, topic, storedMillis)
 	}
 	return 0
 }

@@ -85,7 +85,7 @@ func GroupSnapshot(c *call.Call, ctx context.Context, g inspect.Group, from, to 
 	steps = min(steps, max(minWorkSteps, maxWorkRows/max(1, int64(len(g.Queues)))))
 	l.StepMicros = max(minWorkStep.Microseconds(), (to-from+steps-1)/steps)
 	if r, ok := c.Broker.(call.Retention); ok && g.OldestWaiting > 0 {
-		l.DeletesAt = inspect.FirstDeletion(g.Queues, r.DeletesAt)
+		l.DeletesAt = inspect.FirstDeletion(g.Name, g.Queues, r.DeletesAt)
 	}
 	l.Diagnosis = call.Redacted(ctx, diagnose(c, l, now))
 	l.Priorities, l.PopMode = priorities(c, &g), popMode(c, &g)

@@ -47,7 +47,7 @@ func firstDeletion(c *call.Call, g *inspect.Group, p *inspect.Pause, now int64) 
 			held = append(held, q)
 		}
 	}
-	if at := inspect.FirstDeletion(held, retention.DeletesAt); p.Until == 0 || at < p.Until {
+	if at := inspect.FirstDeletion(g.Name, held, retention.DeletesAt); p.Until == 0 || at < p.Until {
 		return at
 	}
 	return 0

@@ -13,6 +13,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -351,6 +352,28 @@ func ResendDeadLetters(c *call.Call, in *call.GroupPath, b *api.ResendLetters) (
 	c.LogAction("resend dead letters", nil, "group", group, "asked", len(b.Letters), "resent", done, "again", b.Again)
 	auditResent(c, out.Outcomes...)
 	return &out, nil
+}
+
+// MaxMarkBytes limits the body of MarkDeadLetters.
+const MaxMarkBytes = 256 << 10
+
+// MarkDeadLetters marks dead letters of one broker group as handled.
+func MarkDeadLetters(c *call.Call, in *call.GroupPath, b *api.MarkLetters) (*api.Changed, error) {
+	letters := make([]api.LetterRef, len(b.Offsets))
+	for i, offset := range b.Offsets {
+		letters[i] = api.LetterRef{Broker: b.Broker, Offset: offset}
+	}
+	if err := cmp.Or(call.CheckCount("offsets", len(letters), service.MaxMarked), checkLetters(c, letters)); err != nil {
+		return nil, err
+	}
+	for _, l := range letters {
+		if c.Team != nil && !c.Team.SeesLetter(c.Operator, in.Group, l) {
+			return nil, call.NotFound("no such dead letter on this node", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
+		}
+	}
+	err := c.Operator.As(c.Actor()).MarkLetters(in.Group, b)
+	c.LogAction("mark dead letters as handled", err, "group", in.Group, "broker", b.Broker, "letters", len(letters))
+	return call.ChangedGroups([]string{b.Broker}, err)
 }
 
 func checkLetters(c *call.Call, letters []api.LetterRef) error {

@@ -59,9 +59,10 @@ type transactionQuery struct {
 	call.ByKey
 	call.ByID
 	call.Limited
+	Discarded bool `query:"discarded" doc:"List the discarded transactions that still need a decision, instead of the open ones."`
 }
 
-// Transactions lists the oldest open transactions. The topic, key and ID filters see only the
+// Transactions lists the oldest open or discarded transactions. The topic, key and ID filters see only the
 // oldest MaxLimit of each broker group.
 func Transactions(c *call.Call, in *transactionQuery) (*inspect.TransactionList, error) {
 	topic, key, id, limit := in.Topic, in.Key, string(in.ID), in.MaxResults()
@@ -73,7 +74,7 @@ func Transactions(c *call.Call, in *transactionQuery) (*inspect.TransactionList,
 	if topic != "" || key != "" || id != "" {
 		fetch = call.MaxLimit
 	}
-	list := o.Transactions(in.ProducerGroup, fetch)
+	list := o.Transactions(inspect.TransactionQuery{Group: in.ProducerGroup, Discarded: in.Discarded, Limit: fetch})
 	hasKey, err := in.keyFilter(c, &list)
 	if err != nil {
 		return nil, err
@@ -117,13 +118,13 @@ func (in *transactionQuery) keyFilter(c *call.Call, list *inspect.TransactionLis
 	}, err
 }
 
-// DecideTransaction commits or rolls back a transaction on behalf of its producer.
+// DecideTransaction commits or rolls back a transaction on behalf of its producer, or has a discarded one checked again.
 func DecideTransaction(c *call.Call, _ *call.None, b *api.DecideTransaction) (*api.Changed, error) {
 	switch brokers := call.BrokerGroups(c.Broker); {
 	case !slices.Contains(brokers, b.Broker):
 		return nil, call.BadParam("broker", b.Broker, call.OneOf(brokers...))
-	case b.Decision != "commit" && b.Decision != "rollback":
-		return nil, call.BadParam("decision", b.Decision, "one of commit, rollback")
+	case !slices.Contains(inspect.Decisions, b.Decision):
+		return nil, call.BadParam("decision", b.Decision, call.OneOf(inspect.Decisions...))
 	case b.Offset < 0 || b.Position < 0:
 		return nil, call.BadParam("halfOffset, position", fmt.Sprintf("%d, %d", b.Offset, b.Position), "0 or greater")
 	case len(b.Reason) > call.MaxTextBytes:

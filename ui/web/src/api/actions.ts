@@ -100,7 +100,7 @@ export const resetOffsets = (group: string, queues: QueueReset[]) =>
 export const cloneOffsets = (group: string, body: { from: string; topic?: string; force?: boolean }) =>
   post<{ brokerGroups: string[] }>(offsetsPath(group, 'clone'), body)
 
-export function useTransactions(request: { producerGroup?: string; topic?: string; key?: string }) {
+export function useTransactions(request: { producerGroup?: string; topic?: string; key?: string; discarded?: 'true' }) {
   return useQuery({
     queryKey: ['transactions', request],
     placeholderData: keepPreviousData,
@@ -109,14 +109,16 @@ export function useTransactions(request: { producerGroup?: string; topic?: strin
   })
 }
 
-export const decisionRequest = (h: Transaction, outcome: 'commit' | 'rollback', reason: string) => ({
+export type Decision = 'commit' | 'rollback' | 'check'
+
+export const decisionRequest = (h: Transaction, outcome: Decision, reason: string) => ({
   broker: h.broker,
   halfOffset: h.halfOffset,
   position: h.position,
   decision: outcome,
   reason,
 })
-export const decide = (h: Transaction, outcome: 'commit' | 'rollback', reason: string) =>
+export const decide = (h: Transaction, outcome: Decision, reason: string) =>
   post<{ brokerGroups: string[] }>('/transactions/decide', decisionRequest(h, outcome, reason))
 
 export function useScheduledNext(enabled: boolean) {

@@ -208,7 +208,15 @@ function useColumns(): Column<Group>[] {
         value: (g) => g.messagesOutTotal,
         render: (g) => count(g.messagesOutTotal),
       },
-      { id: 'retries', label: c.retries, width: 100, right: true, hidden: true, value: (g) => g.retryMaxTimes },
+      {
+        id: 'retries',
+        label: c.retries,
+        width: 100,
+        right: true,
+        hidden: true,
+        value: (g) => (g.retriesWithoutLimit ? Infinity : g.retryMaxTimes),
+        render: (g) => (g.retriesWithoutLimit ? '∞' : g.retryMaxTimes),
+      },
     ]
   }, [t])
 }

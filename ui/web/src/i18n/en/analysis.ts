@@ -139,5 +139,5 @@ export const notes = {
   title: 'Handled dead letters',
   markHandled: 'Mark as handled',
   label: 'Resolution note',
-  hint: 'The note appears here and on the group’s charts until it expires from the trail. The dead letters are not changed.',
+  hint: 'These dead letters will then expire with the other messages, which cannot be undone. Until then you can still resend them. The note appears here and on the group’s charts.',
 }

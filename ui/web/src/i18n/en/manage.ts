@@ -66,7 +66,7 @@ export const manage = {
     idFields:
       'Such as orderCode,buyer.id, or off. Leave empty for the fields that look like IDs, or start with auto to add to them. Applies to new messages.',
     inherit: 'Producers may use this topic as a template for new ones.',
-    maxRetries: 'After these, a message is dead-lettered.',
+    maxRetries: 'After these, a message is dead-lettered. An ordered group has no limit unless you change this.',
     ordered: 'For RocketMQ 5 consumers of FIFO topics.',
     orderByKey: 'A slow or failing message holds back only its own message group, not its queue.',
     backoff: 'Such as 1s,5s,1m or exponential(5s,2,2h). Leave empty for RocketMQ’s delays.',
@@ -122,6 +122,10 @@ export const manage = {
     'no-dedup-window': 'Nothing is deduplicated until you set a window.',
     'retention-kept': 'The retention is omitted, but stays because it is longer than the cluster’s.',
     'minutes-not-months': 'The unit m means minutes, not months. Write six months as 180d.',
+    'order-breaks':
+      'Some keys will go to different queues while ordered consumers are at work, so later messages can overtake earlier ones. Stop the producers and let the consumers catch up first.',
+    'order-ends': 'RocketMQ 5 consumers will no longer get the messages of a message group in order.',
+    'index-starts': 'Hashes of the business IDs in its messages will be stored in the trail.',
     'dedup-ends': 'Repeated sends will be stored again.',
     'dedup-ordered-keys':
       'With KEYS, “lock, unlock, lock” for one key becomes “lock, unlock”. Use a property that is unique for each event.',

@@ -67,6 +67,7 @@ export const deadLetters = {
   sentAt: 'Sent',
   position: 'Broker : offset',
   resentAt: 'Resent',
+  handled: 'marked as handled',
   failedAgain: 'failed again',
   notResent: 'not resent',
   resentBy: (who: string) => `by ${who}`,
@@ -260,13 +261,25 @@ export const transactions = {
   emptyText:
     'A transactional producer first sends a half message, which consumers cannot see, and then commits it or rolls it back. Until then, the half message is listed here and the broker periodically checks its status with the producer group (see the transactions.* settings).',
   noneMatch: 'No matching open transactions',
-  discardedText:
-    'Half messages that were still unresolved after the last check. They are kept in TRANS_CHECK_MAX_TIME_TOPIC and are not delivered.',
+  discardedText: 'No producer decided these. They are not delivered until you check them again or commit them.',
+  discardedAt: 'Discarded',
+  discardedFor: 'Waiting for',
+  noneDiscarded: {
+    empty: 'No discarded transaction needs a decision',
+    emptyText:
+      'The broker discards a transaction that its producers leave undecided through all checks, or for the whole retention time. It is then listed here until someone decides it, or it expires.',
+    noneMatch: 'No matching discarded transactions',
+  },
+  check: 'Check again…',
   commit: 'Commit…',
   rollback: 'Roll back…',
   dialog: {
     commit: 'Commit transaction',
     rollback: 'Roll back transaction',
+    check: 'Check transaction again',
+    checkText: 'The transaction will be open again, and the broker will ask its producers for the outcome.',
+    verifyFirst: 'First look up in the producer’s database whether its local transaction was committed.',
+    reopened: 'The transaction is open again.',
     warning:
       'Do this only if the producers are permanently gone. If a producer returns with a different outcome for its local transaction, the broker will reject that outcome.',
     commitText: (topic: string) =>

@@ -62,7 +62,7 @@ export const manage: typeof english = {
     dedupBy: '用户属性名或 KEYS。留空表示按消息 ID。',
     idFields: '如 orderCode,buyer.id，或 off。留空表示自动识别；以 auto 开头表示在自动识别之外追加。仅对新消息生效。',
     inherit: '生产者自动创建主题时可将其用作模板。',
-    maxRetries: '超过后消息进入死信队列。',
+    maxRetries: '超过后消息进入死信队列。顺序消费组默认无限重试，除非修改此项。',
     ordered: '适用于消费顺序消息的 RocketMQ 5 客户端。',
     orderByKey: '缓慢或失败的消息只阻塞所在的消息组，而不是整个队列。',
     backoff: '例如 1s,5s,1m 或 exponential(5s,2,2h)。留空则使用 RocketMQ 的默认间隔。',
@@ -112,6 +112,9 @@ export const manage: typeof english = {
     'no-dedup-window': '未设置去重窗口，不会去重。',
     'retention-kept': '未指定保留时间。原值长于集群的保留时间，因此保持不变。',
     'minutes-not-months': '单位 m 表示分钟，而不是月。六个月请写作 180d。',
+    'order-breaks': '顺序消费仍在进行，部分 Key 会改发到其他队列，后发的消息可能先被消费。请先停止生产者并等待消费完。',
+    'order-ends': 'RocketMQ 5 消费者将不再按顺序收到同一消息组的消息。',
+    'index-starts': '消息中业务 ID 的哈希值将被写入轨迹。',
     'dedup-ends': '重复发送的消息将重新被存储。',
     'dedup-ordered-keys':
       '按 KEYS 去重时，同一个 Key 的“加锁、解锁、加锁”会变成“加锁、解锁”。请改用对每个事件都唯一的用户属性来去重。',

@@ -74,7 +74,7 @@ function Settings({ settings: s }: { settings: ClientSettings }) {
         <Fact name={w.accessKey} value={s.accessKey || undefined} mono />
         <Fact name={w.timeout} value={s.requestTimeoutMillis > 0 ? millis(s.requestTimeoutMillis) : undefined} />
         {s.backoff && (
-          <Fact name={w.attempts} value={<span data-test="attempts">{count(s.backoff.maxAttempts)}</span>} />
+          <Fact name={w.attempts} value={<span data-test="attempts">{attempts(s.backoff.maxAttempts)}</span>} />
         )}
         {s.backoff && <Fact name={w.backoff} value={<RetryBackoff of={s.backoff} />} />}
         {p && <Fact name={w.publishes} value={<Topics names={p.topics} omitted={p.topicsOmitted} />} />}
@@ -176,3 +176,6 @@ function Subscriptions({ list, omitted }: { list: Subscription[]; omitted: numbe
     </table>
   )
 }
+
+/** The broker sends the largest 32-bit number for a group that retries without limit. */
+const attempts = (n: number): string => (n === 2 ** 31 - 1 ? '∞' : count(n))

@@ -2,6 +2,7 @@
 // topic, so it also appears on charts.
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
+import { useRefetchAll } from '../../api/actions'
 import type { Change, ChangesResponse } from '../../api/changes'
 import { get, post } from '../../api/client'
 import { now } from '../../app/live'
@@ -52,18 +53,32 @@ export function Notes({ group }: { group: string }) {
   )
 }
 
-/** A button that adds a note. `about` describes the dead letters that the note applies to. */
-export function NoteButton({ group, about }: { group: string; about: string }) {
+const maxMarked = 10_000 // in one request
+
+/** Marks dead letters as handled, so that they expire with the other messages. `offsets` is by broker group. */
+async function mark(group: string, offsets: Record<string, number[]>): Promise<void> {
+  for (const [broker, all] of Object.entries(offsets))
+    for (let i = 0; i < all.length; i += maxMarked)
+      await post(`/dead-letters/${encodeURIComponent(group)}/mark`, { broker, offsets: all.slice(i, i + maxMarked) })
+}
+
+type NoteButtonProps = { group: string; offsets: Record<string, number[]>; about: string }
+
+/** A button that marks dead letters as handled, with a note. `about` describes them. */
+export function NoteButton({ group, offsets, about }: NoteButtonProps) {
   const t = useT()
   const w = t.deadLetters.notes
   const client = useQueryClient()
+  const refetchAll = useRefetchAll()
   const [text, setText] = useState<string | undefined>()
   const [error, setError] = useState<unknown>()
   const close = () => (setText(undefined), setError(undefined))
   const save = async () => {
     try {
+      await mark(group, offsets)
       await post('/changes', { topic: topicOf(group), group, text: `${clip(about)}: ${text!.trim()}` })
       close()
+      refetchAll()
       // Give the note time to reach the trail.
       setTimeout(() => void client.invalidateQueries({ queryKey: ['letter-notes'] }), 3000)
     } catch (e) {

@@ -26,7 +26,7 @@ import { DeadLetterPanel } from './panel'
 /** A resend has no color, because the list does not know whether the group has consumed the copy. */
 function Resent({ letter, failed }: { letter: DeadLetter; failed: boolean }): ReactNode {
   const w = useT().deadLetters
-  if (!letter.resentAt) return <span className="dim">{w.notResent}</span>
+  if (!letter.resentAt) return <span className="dim">{letter.handled ? w.handled : w.notResent}</span>
   return (
     <span data-test="resent-at" className={failed ? 'bad' : undefined}>
       {failed ? `✕ ${w.failedAgain}` : <Time ms={letter.resentAt} />}
@@ -42,7 +42,7 @@ function useColumns(checked: Set<string>, toggle: (d: DeadLetter) => void, rows:
   // A time that is not of today has a date too.
   const timeWidth = monoWidth([stamp(rows.at(-1)?.storedAt ?? 0, zone, now(), 'ms')])
   const failedAgain = useMemo(() => deadAgain(rows), [rows])
-  const anyResent = rows.some((d) => d.resentAt)
+  const anyResent = rows.some((d) => d.resentAt || d.handled)
   return useMemo(() => {
     const c = t.messages.columns
     const w = t.deadLetters

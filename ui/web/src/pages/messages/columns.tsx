@@ -213,7 +213,7 @@ export function describeState(m: MessageRow, t: Dictionary, zone: Zone): string 
   const owner = ownerOf(m)
   const state = isDeadLetter(m)
     ? [w.dead(owner)]
-    : m.resentFrom
+    : m.resentFrom && owner
       ? [m.resentChange.startsWith('replay:') ? t.replays.mark(owner) : w.resent(owner)]
       : owner
         ? [w.retry(m.reconsumeTimes, owner)]

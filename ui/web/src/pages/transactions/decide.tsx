@@ -1,14 +1,12 @@
-// The dialog that commits or rolls back a transaction on behalf of its producer.
+// The dialog that commits or rolls back a transaction on behalf of its producer, or has it checked again.
 import { useState } from 'react'
-import { decide, decisionRequest, useRefetchAll } from '../../api/actions'
+import { decide, decisionRequest, useRefetchAll, type Decision } from '../../api/actions'
 import { useClients, useOverview } from '../../api/queries'
 import type { Client, Transaction } from '../../api/types'
 import { useT, type Dictionary } from '../../i18n'
 import { brokerCli } from '../../lib/cli'
 import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
 import { AppLink } from '../../components/inline'
-
-export type Decision = 'commit' | 'rollback'
 
 /**
  * Describes whether a producer could still resolve the transaction. A gRPC client may be a producer
@@ -58,17 +56,17 @@ export function DecideDialog({ half: h, outcome, close }: { half: Transaction; o
         {state.done ? t.close : t.actions.cancel}
       </button>
       {!state.done && (
-        <ActionButton danger test="decide-go" disabled={state.busy || reason.trim() === ''} onClick={() => void run()}>
-          {outcome === 'commit' ? w.commit : w.rollback}
+        <ActionButton danger={outcome !== 'check'} test="decide-go" disabled={state.busy || reason.trim() === ''} onClick={() => void run()}>
+          {w[outcome]}
         </ActionButton>
       )}
     </>
   )
   return (
-    <Dialog title={outcome === 'commit' ? w.commit : w.rollback} close={finish} actions={actions} busy={state.busy}>
-      <p>{outcome === 'commit' ? w.commitText(h.topic) : w.rollbackText}</p>
-      <p className="warn">! {w.warning}</p>
-      <p className={producers.tone}>{producers.text}</p>
+    <Dialog title={w[outcome]} close={finish} actions={actions} busy={state.busy}>
+      <p>{{ commit: w.commitText(h.topic), rollback: w.rollbackText, check: w.checkText }[outcome]}</p>
+      {outcome !== 'check' && <p className="warn">! {h.discarded ? w.verifyFirst : w.warning}</p>}
+      {(outcome === 'check' || !h.discarded) && <p className={producers.tone}>{producers.text}</p>}
       {!state.done && (
         <label className="field">
           <span>{w.reason}</span>
@@ -83,7 +81,7 @@ export function DecideDialog({ half: h, outcome, close }: { half: Transaction; o
       )}
       {state.done && (
         <p role="status" className="ok" data-test="decided">
-          ✓ {outcome === 'commit' ? w.committed : w.rolledBack}{' '}
+          ✓ {{ commit: w.committed, rollback: w.rolledBack, check: w.reopened }[outcome]}{' '}
           <AppLink to="/messages/$id" params={{ id: h.uniqKey }}>
             {w.viewLifecycle}
           </AppLink>

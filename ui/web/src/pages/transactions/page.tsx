@@ -1,17 +1,14 @@
 // /transactions: open and discarded transactions, with manual commit and rollback.
-import { useCallback, useMemo, useState } from 'react'
-import { useTransactions } from '../../api/actions'
+import { useMemo, useState } from 'react'
+import { useTransactions, type Decision } from '../../api/actions'
 import { path } from '../../api/client'
-import type { Message, Transaction } from '../../api/types'
-import { now, useNow } from '../../app/live'
-import { useRange, useUrl } from '../../app/url'
-import { Histogram } from '../../charts/histogram'
+import type { Transaction } from '../../api/types'
+import { useNow } from '../../app/live'
+import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { useIsTeamUser } from '../../app/rights'
 import { onMessagesOf } from '../../lib/rights'
-import { bars } from '../../lib/buckets'
 import { age, bytes, count, duration, truncateMiddle } from '../../lib/format'
-import { resolve } from '../../lib/range'
 import { CopyAs, PageActions } from '../../components/actions'
 import { Fact, Loaded, StatusMessage } from '../../components/states'
 import type { Column } from '../../components/column'
@@ -20,17 +17,14 @@ import { Panel, Tabs } from '../../components/panel'
 import { AppLink, CopyButton, Swatch, Time, TimeAge, TopicName } from '../../components/inline'
 import { Table } from '../../components/table'
 import { Keys } from '../../components/keys'
-import { NoRows, Summary } from '../messages/status'
-import { useMessageColumns } from '../messages/columns'
 import { FilterInput } from '../messages/filters'
 import { useOpenMessage } from '../messages/page'
-import { Preview } from '../messages/preview'
-import { keyOf, useSearchStream } from '../messages/stream'
-import { DecideDialog, type Decision } from './decide'
+import { DecideDialog } from './decide'
 
 const halfKey = (h: Transaction) => `${h.broker}/${h.halfOffset}`
-const discardTopic = 'TRANS_CHECK_MAX_TIME_TOPIC'
 const pageLimit = 500
+
+type Filter = Parameters<typeof useTransactions>[0]
 
 export function TransactionsPage() {
   const t = useT()
@@ -38,7 +32,12 @@ export function TransactionsPage() {
   const [params, set] = useUrl()
   const tab = params.tab === 'parked' ? 'parked' : 'open'
   const tabs = (['open', 'parked'] as const).map((id) => ({ id, label: w.tabs[id] }))
-  const filter = { producerGroup: params.producerGroup, topic: params.topic, key: params.key }
+  const filter: Filter = {
+    producerGroup: params.producerGroup,
+    topic: params.topic,
+    key: params.key,
+    discarded: tab === 'parked' ? 'true' : undefined,
+  }
   return (
     <>
       <div className="head">
@@ -55,28 +54,24 @@ export function TransactionsPage() {
         onChange={(id) => set({ tab: id === 'open' ? undefined : id, sel: undefined }, false)}
       />
       <div className="strip" style={{ paddingTop: 10 }}>
-        {tab === 'open' && (
-          <FilterInput
-            name="producerGroup"
-            initial={params.producerGroup ?? ''}
-            width={200}
-            autoFocus={false}
-            placeholder={w.groupFilter}
-            onCommit={(v) =>
-              v !== (params.producerGroup ?? '') && set({ producerGroup: v || undefined, sel: undefined }, false)
-            }
-          />
-        )}
-        {tab === 'open' && (
-          <FilterInput
-            name="topic"
-            initial={params.topic ?? ''}
-            width={200}
-            autoFocus={false}
-            placeholder={w.topic}
-            onCommit={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)}
-          />
-        )}
+        <FilterInput
+          name="producerGroup"
+          initial={params.producerGroup ?? ''}
+          width={200}
+          autoFocus={false}
+          placeholder={w.groupFilter}
+          onCommit={(v) =>
+            v !== (params.producerGroup ?? '') && set({ producerGroup: v || undefined, sel: undefined }, false)
+          }
+        />
+        <FilterInput
+          name="topic"
+          initial={params.topic ?? ''}
+          width={200}
+          autoFocus={false}
+          placeholder={w.topic}
+          onCommit={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)}
+        />
         <FilterInput
           name="key"
           initial={params.key ?? ''}
@@ -90,7 +85,7 @@ export function TransactionsPage() {
           {tab === 'open' ? t.deadLetters.browsing : w.discardedText}
         </span>
       </div>
-      {tab === 'open' ? <OpenTransactions filter={filter} /> : <DiscardedTransactions messageKey={params.key} />}
+      <Transactions key={tab} filter={filter} />
     </>
   )
 }
@@ -125,16 +120,18 @@ function StatusLine() {
 
 const oldAfterMillis = 60e3
 
-function useColumns(): Column<Transaction>[] {
+const checkColumns = ['checks', 'next']
+
+function useColumns(discarded: boolean): Column<Transaction>[] {
   const t = useT()
   const at = Math.floor(useNow() / 1000) * 1000
   return useMemo(() => {
     const w = t.transactions
     const c = t.messages.columns
-    return [
+    const all: Column<Transaction>[] = [
       {
         id: 'age',
-        label: w.age,
+        label: discarded ? w.discardedFor : w.age,
         width: 120,
         right: true,
         unsortable: true,
@@ -145,7 +142,7 @@ function useColumns(): Column<Transaction>[] {
       },
       {
         id: 'stored',
-        label: w.stored,
+        label: discarded ? w.discardedAt : w.stored,
         width: 176,
         unsortable: true,
         value: (h) => h.storedAt,
@@ -212,7 +209,8 @@ function useColumns(): Column<Transaction>[] {
         ),
       },
     ]
-  }, [t, at])
+    return all.filter((column) => !discarded || !checkColumns.includes(column.id))
+  }, [t, at, discarded])
 }
 
 function NextCheck({ half: h, at }: { half: Transaction; at: number }) {
@@ -222,18 +220,20 @@ function NextCheck({ half: h, at }: { half: Transaction; at: number }) {
   return h.givenUpThen ? <span className="warn">{t.transactions.discardAt(when)}</span> : <span>{when}</span>
 }
 
-function OpenTransactions({ filter }: { filter: { producerGroup?: string; topic?: string; key?: string } }) {
+function Transactions({ filter }: { filter: Filter }) {
   const t = useT()
   const w = t.transactions
   const [params, set] = useUrl()
   const query = useTransactions(filter)
   // The dialog state lives here because the row disappears once it is resolved.
   const [deciding, setDeciding] = useState<{ half: Transaction; outcome: Decision } | undefined>()
-  const columns = useColumns()
+  const discarded = !!filter.discarded
+  const columns = useColumns(discarded)
   const openMessage = useOpenMessage()
   const rows = query.data?.halves ?? []
   const selected = rows.find((h) => halfKey(h) === params.sel)
   const narrowed = !!(filter.producerGroup || filter.topic || filter.key)
+  const none = discarded ? w.noneDiscarded : w
   return (
     <Loaded query={query}>
       {() => (
@@ -243,7 +243,7 @@ function OpenTransactions({ filter }: { filter: { producerGroup?: string; topic?
               rows={rows}
               columns={columns}
               rowKey={halfKey}
-              name="transactions"
+              name={discarded ? 'transactions-discarded' : 'transactions'}
               label={w.title}
               open={(h, tab) => openMessage({ id: h.uniqKey }, tab)}
               onSelect={(h) => set({ sel: halfKey(h) })}
@@ -251,8 +251,8 @@ function OpenTransactions({ filter }: { filter: { producerGroup?: string; topic?
               updatedAt={query.dataUpdatedAt}
               footer={rows.length >= pageLimit && <span>{w.shown(count(rows.length))}</span>}
               empty={
-                <StatusMessage tone={narrowed ? undefined : 'ok'} title={narrowed ? w.noneMatch : w.empty}>
-                  <p>{narrowed ? t.deadLetters.noneMatchText : w.emptyText}</p>
+                <StatusMessage tone={narrowed ? undefined : 'ok'} title={narrowed ? none.noneMatch : none.empty}>
+                  <p>{narrowed ? t.deadLetters.noneMatchText : none.emptyText}</p>
                 </StatusMessage>
               }
             />
@@ -306,22 +306,31 @@ function TransactionPanel({
         <Fact name={w.topic} value={<TopicName name={h.topic} />} />
         <Fact name={t.messages.columns.keys} value={h.keys} mono />
         <Fact name={w.group} value={h.producerGroup} />
-        <Fact name={w.stored} value={<TimeAge ms={h.storedAt} />} />
-        <Fact name={w.checks} value={count(h.checks)} />
-        <Fact name={w.lastCheck} value={h.lastCheckAt ? <TimeAge ms={h.lastCheckAt} /> : t.never} />
-        <Fact
-          name={w.nextCheck}
-          value={
-            <>
-              <Time ms={h.nextCheckAt} /> <span className="dim">· </span>
-              <NextCheck half={h} at={at} />
-            </>
-          }
-        />
+        <Fact name={h.discarded ? w.discardedAt : w.stored} value={<TimeAge ms={h.storedAt} />} />
+        {!h.discarded && (
+          <>
+            <Fact name={w.checks} value={count(h.checks)} />
+            <Fact name={w.lastCheck} value={h.lastCheckAt ? <TimeAge ms={h.lastCheckAt} /> : t.never} />
+            <Fact
+              name={w.nextCheck}
+              value={
+                <>
+                  <Time ms={h.nextCheckAt} /> <span className="dim">· </span>
+                  <NextCheck half={h} at={at} />
+                </>
+              }
+            />
+          </>
+        )}
         <Fact name={t.messages.columns.size} value={bytes(h.bytes)} />
         <Fact name={w.position} value={`${h.broker} : ${count(h.halfOffset)}`} />
       </dl>
       <div className="row wrap" style={{ marginTop: 16 }}>
+        {h.discarded && (
+          <ActionButton primary test="check" needs={onMessagesOf(h.topic)} onClick={() => decide('check')}>
+            {w.check}
+          </ActionButton>
+        )}
         <ActionButton test="commit" needs={onMessagesOf(h.topic)} onClick={() => decide('commit')}>
           {w.commit}
         </ActionButton>
@@ -330,50 +339,5 @@ function TransactionPanel({
         </ActionButton>
       </div>
     </Panel>
-  )
-}
-
-/**
- * Lists the transactions discarded after their last check, by searching the trail for the discard
- * topic.
- */
-function DiscardedTransactions({ messageKey }: { messageKey?: string }) {
-  const t = useT()
-  const [params, set] = useUrl()
-  const { range, setRange } = useRange()
-  const window = useCallback(() => resolve(range, now() + ('last' in range ? 2000 : 0)), [range])
-  const { search, stop, older, refresh } = useSearchStream({ topic: discardTopic, key: messageKey }, window)
-  const columns = useMessageColumns()
-  const open = useOpenMessage()
-  const rows: Message[] = search.messages
-  const selected = rows.find((m) => m.id === params.sel)
-  return (
-    <>
-      {search.from > 0 && (
-        <Histogram
-          bars={bars({ from: search.from * 1000, to: search.to * 1000 }, search.done?.histogram, rows, 60)}
-          dim={!search.fresh}
-          onRange={(from, to) => setRange({ from, to })}
-        />
-      )}
-      <Summary search={search} stop={stop} retrying={false} />
-      <div className="split" aria-busy={!search.fresh} style={{ opacity: search.fresh ? 1 : 0.55 }}>
-        <div className="grow fill">
-          <Table
-            rows={rows}
-            columns={columns}
-            rowKey={keyOf}
-            name="transactions-parked"
-            label={t.transactions.tabs.parked}
-            onEndReached={older}
-            open={open}
-            onSelect={(m) => set({ sel: m.id })}
-            selected={selected && keyOf(selected)}
-            empty={<NoRows search={search} refresh={refresh} retrying={false} />}
-          />
-        </div>
-        {selected && <Preview message={selected} close={() => set({ sel: undefined })} />}
-      </div>
-    </>
   )
 }
