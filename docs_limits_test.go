@@ -259,6 +259,8 @@ var limits = []struct {
 		{"Dead letters in an export", "ui/server/messages.MaxExportLetters", plain},
 		{"Size of that export", "ui/server/messages.MaxExportBytes", inBytes},
 		{"Newest dead letters that are sorted into sets", "ui/server/messages.maxClusteredLetters", plain},
+		{"Dead letters that one request marks as handled", "broker/observe/inspect.MaxMarked", plain},
+		{"Separate ranges of marked dead letters of a group", "broker/replica/shard.MaxHandledRanges", plain},
 	}},
 	{"Applications", []limit{
 		{"Applications that are remembered without instances", "diagnostics/applications.MaxRemembered", plain},

@@ -627,7 +627,7 @@ tests:
               cluster: c
               severity: major
             exp_annotations:
-              description: Its producers are gone or do not respond to transaction checks. The message is not delivered and will eventually be discarded. Find the producer group on the Transactions page. Check that one of its producers runs, and what its transaction checker answers.
+              description: Its producers are gone or do not respond to transaction checks. The message is not delivered until the transaction is committed. Find the producer group on the Transactions page. Check that one of its producers runs, and what its transaction checker answers.
               page: http://10.0.0.2:8080/transactions
               runbook_url: http://10.0.0.2:8080/docs/runbook#half-message-old
               summary: The oldest half message has waited 6m 40s for its producer's decision (threshold 3m)
@@ -655,7 +655,7 @@ tests:
               cluster: c
               severity: major
             exp_annotations:
-              description: No producer decided these transactions within the allowed number of checks. The messages will not be delivered. Find them on the Transactions page, and check with the producers' owner which ones should have been sent.
+              description: No producer decided these transactions within the allowed number of checks, or within the retention. The messages are not delivered unless you act. Find them on the Transactions page. Once their producers work again, have them checked again there, or commit them yourself.
               page: http://10.0.0.2:8080/transactions?tab=parked
               runbook_url: http://10.0.0.2:8080/docs/runbook#transaction-given-up
               summary: 'Half messages discarded in the last 15m: 2 (threshold 0)'
@@ -1016,10 +1016,10 @@ tests:
               node_id: n1
               severity: major
             exp_annotations:
-              description: The retention times do not fit in the size limit. Consumers that are behind can lose messages, and replays reach less far back. Raise log.keepBytes, or shorten the retention of the largest topics so that it fits.
+              description: The log has reached log.keepBytes, or the disk has no space for the backlogs and dead letters that have outlived the retention. Consumers that are behind can lose messages, and replays reach less far back. Add disk space, raise log.keepBytes if it is set, or shorten the retention of the largest topics. Let groups that are far behind catch up, or mark them as unused.
               page: http://10.0.0.1:8080/
               runbook_url: http://10.0.0.2:8080/docs/runbook#deleted-early
-              summary: n1 deleted messages early because log.keepBytes was reached
+              summary: n1 deleted messages early for lack of space
   - name: clock-jumped
     interval: 1m
     input_series:

@@ -14,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service/control"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/pop"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/locks"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/registry"
@@ -307,6 +308,20 @@ func TestUnblockOrderedPop(t *testing.T) {
 			popExpect(t, s.Service, popRequest(s.c, 3, inOrder("c")), "m3", "m4")
 		})
 	}
+}
+
+// A gRPC push consumer that retries without limit never gets to the rest of its batch.
+func TestUnblockTakesTheBatchBackWithoutARetryLimit(t *testing.T) {
+	withControls(t, func(t *testing.T, s *controlled) {
+		g := catalog.NewGroup("g")
+		g.ConsumeMessageOrderly = true
+		if err := s.Admin.PutGroup(t.Context(), g); err != nil {
+			t.Fatal(err)
+		}
+		popExpect(t, s.Service, popRequest(s.c, 3, inOrder("a"), invisible(3_600_000)), "m0", "m1", "m2")
+		s.expectUnblock(0, inspect.Unblock{Popped: true, Again: 2})
+		popExpect(t, s.Service, popRequest(s.c, 2, inOrder("b"), longPoll(5_000)), "m1", "m2")
+	})
 }
 
 func TestUnblockOrderedPull(t *testing.T) {

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
 )
-
-// MaxMarked limits the dead letters that one request marks as handled.
-const MaxMarked = 10_000
 
 // MarkHandled records that a group's dead letters at the given offsets need no resend, so that they are no longer unfinished work.
 // It marks all or none. Offsets that have been deleted or marked before are ignored.
@@ -20,8 +18,8 @@ func (s *DeadLetters) MarkHandled(ctx context.Context, group string, offsets []i
 	if _, ok := s.store.Catalog.Group(group); !ok {
 		return groupMissing(group)
 	}
-	if len(offsets) == 0 || len(offsets) > MaxMarked {
-		return core.Reject(core.CodeInvalidParameter, "%d offsets: must be from 1 to %d", len(offsets), MaxMarked)
+	if len(offsets) == 0 || len(offsets) > inspect.MaxMarked {
+		return core.Reject(core.CodeInvalidParameter, "%d offsets: must be from 1 to %d", len(offsets), inspect.MaxMarked)
 	}
 	q, end := s.queue(group), int64(0)
 	if q != nil {

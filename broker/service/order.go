@@ -99,8 +99,7 @@ type SiblingOrder interface {
 	OrderRisks(topic string) []inspect.OrderRisk
 }
 
-// CheckOrder rejects a change from RocketMQ's tools that would move a topic's keys to other queues while an ordered consumer could
-// notice. Contrail's own tools check that for the whole cluster before they change any broker group.
+// CheckOrder rejects a change that would move a topic's keys to other queues while an ordered consumer could notice.
 func (s *Service) CheckOrder(t *catalog.Topic) *core.Error {
 	if old, exists := s.Admin.Topic(t.Name); exists && old.WriteQueues == t.WriteQueues {
 		return nil

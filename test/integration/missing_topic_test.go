@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/diagnostics/findings"
@@ -75,4 +76,26 @@ func lookUpAsJava(t *testing.T, addr, topic string) string {
 		t.Fatal(err)
 	}
 	return string(f.Remark)
+}
+
+// A remoting producer's send creates its mistyped topic, so the topic is not missing.
+func TestMessagesInAMistypedTopicAreAFinding(t *testing.T) {
+	testenv.InTurn(t, 4)
+	c := harness.StartCluster(t, harness.ClusterOptions{})
+	c.Nodes[0].Contrail("topic", "create", "orders")
+	c.Nodes[0].Contrail("produce", "orders", "created by hand, so nobody has to read it")
+	_, err := admin.Do(c.Leader("broker-a").Broker(), wire.SendMessage, []byte("lost"), rpc.Field{Name: "topic", Value: "ordres"},
+		rpc.Field{Name: "producerGroup", Value: "shop"}, rpc.Field{Name: "defaultTopic", Value: "TBW102"},
+		admin.Number("defaultTopicQueueNums", 4), admin.Number("queueId", 0), admin.Number("sysFlag", 0),
+		admin.Number("bornTimestamp", 1), admin.Number("flag", 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	testenv.Await(t, "only the mistyped topic is a finding", func() error {
+		var got struct{ Active []findings.Finding }
+		err := harness.API(c.Nodes[2].Console, "/findings", &got)
+		unread := slices.DeleteFunc(got.Active, func(f findings.Finding) bool { return f.Code != findings.TopicUnread })
+		isFound := len(unread) == 1 && unread[0].Values["topic"] == "ordres" && unread[0].Values["similar"] == "orders"
+		return harness.Unless(isFound, "%+v, %v", unread, err)
+	})
 }

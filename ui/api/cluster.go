@@ -33,6 +33,7 @@ type QueuesChange struct {
 	Read   int32    `json:"readQueues,omitempty"`   // number of read queues; 0 leaves it unchanged
 	Write  int32    `json:"writeQueues,omitempty"`  // number of write queues; 0 leaves it unchanged
 	Groups []string `json:"brokerGroups,omitempty"` // broker groups to change; by default all
+	Force  bool     `json:"force,omitempty"`        // go ahead even if ordered messages could be overtaken
 }
 
 // Changed confirms that a change was stored. Slow changes continue in the background, and GET /cluster shows their

@@ -37,5 +37,5 @@ func (c Admin) ChangeRetention(change inspect.RetentionChange) (inspect.Retentio
 }
 
 func (c Admin) ChangeQueues(topic string, q api.QueuesChange) ([]string, error) {
-	return c.Client.UpdateTopic(topic, admin.Queues{Read: q.Read, Write: q.Write, Groups: q.Groups})
+	return c.Client.UpdateTopic(topic, admin.Queues{Read: q.Read, Write: q.Write, Groups: q.Groups, Force: q.Force})
 }

@@ -108,7 +108,7 @@ func (s siblings) EnsureTopic(broker string, t catalog.Topic) error {
 	leader := inspect.BrokerMember{ID: s.set.Leader(b)}
 	leader.Addr = s.set.Addr(broker, leader.ID)
 	to := inspect.BrokerGroup{Name: broker, Leader: leader.ID, Members: []inspect.BrokerMember{leader}}
-	return admin.PutTopic(&to, t, admin.Queues{}, rpc.Field{Name: "by", Value: "a first send to " + s.name})
+	return admin.PutTopic(&to, t, admin.Queues{Force: true}, rpc.Field{Name: "by", Value: "a first send to " + s.name})
 }
 
 // OrderRisks implements service.SiblingOrder.

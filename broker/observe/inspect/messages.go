@@ -2,6 +2,9 @@ package inspect
 
 import "github.com/contrailmq/contrail/broker/state/message/businessid"
 
+// MaxMarked limits the dead letters that one request marks as handled.
+const MaxMarked = 10_000
+
 // Scheduled is a message that is waiting for its delivery time.
 type Scheduled struct {
 	Broker   string `json:"broker"`               // broker group name

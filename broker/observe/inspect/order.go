@@ -5,6 +5,10 @@ import "github.com/contrailmq/contrail/broker/base/format"
 // PreviewOrder is the request field that asks for TopicPreview.OrderRisks.
 const PreviewOrder = "previewOrder"
 
+// KeysMayMove is the request field that lets a change of a topic move its keys. Its sender has either checked the whole cluster
+// for OrderRisks, or was forced.
+const KeysMayMove = "_ctrlKeysMayMove"
+
 // An OrderRisk says that an ordered consumer could notice if a topic's keys moved to other queues, because of the messages in one
 // broker group.
 type OrderRisk struct {

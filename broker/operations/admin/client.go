@@ -218,6 +218,7 @@ func (a *Client) UpdateMembers(name string, add, remove uint64) error {
 type Queues struct {
 	Read, Write int32
 	Grow        bool // reject counts below the current ones
+	Force       bool // go ahead even if keys could be reordered
 	Groups      []string
 }
 
@@ -338,6 +339,7 @@ func PutTopic(g *inspect.BrokerGroup, t catalog.Topic, q Queues, more ...rpc.Fie
 		rpc.Field{Name: "topicFilterType", Value: t.FilterType},
 		rpc.Field{Name: "order", Value: strconv.FormatBool(t.Order)},
 		rpc.Field{Name: "attributes", Value: strings.Join(attributes, ",")},
+		rpc.Field{Name: inspect.KeysMayMove, Value: strconv.FormatBool(q.Force)},
 		checked)...)
 	return err
 }

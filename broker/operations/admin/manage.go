@@ -67,7 +67,7 @@ func (a *Client) InspectGroup(in *inspect.BrokerGroup, name string) (inspect.Gro
 }
 
 func (a *Client) PutTopicIn(in *inspect.BrokerGroup, t *catalog.Topic) error {
-	return PutTopic(in, *t, Queues{}, a.Actor())
+	return PutTopic(in, *t, Queues{Force: true}, a.Actor()) // the plan has checked the order
 }
 
 func (a *Client) PutGroupIn(in *inspect.BrokerGroup, g *catalog.Group) error {

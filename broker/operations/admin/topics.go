@@ -15,7 +15,7 @@ const requestModePrefix = "message.request.mode."
 func (a *Client) CreateTopicIn(all []inspect.BrokerGroup, source string, in *inspect.BrokerGroup, t *catalog.Topic) error {
 	err := a.CopyGroups(all, source, in)
 	if err == nil {
-		err = PutTopic(in, *t, Queues{}, a.Actor())
+		err = PutTopic(in, *t, Queues{Force: true}, a.Actor()) // the caller has checked the order
 	}
 	if err == nil {
 		err = InitOffsets(all, source, in, t)

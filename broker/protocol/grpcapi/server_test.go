@@ -647,11 +647,13 @@ func TestRoutesNameTheLeader(t *testing.T) {
 		t.Errorf("%v", st)
 	}
 	b.member.Leader = func() (string, bool) { return "", false }
-	if st := route("all").GetStatus(); st.GetCode() != pb.Code_HA_NOT_AVAILABLE {
+	if st := route("orders").GetStatus(); st.GetCode() != pb.Code_HA_NOT_AVAILABLE {
 		t.Errorf("without a leader: %v", st)
 	}
-	if r := route("steps"); len(r.GetMessageQueues()) != 4 {
-		t.Errorf("a FIFO topic lost queues during an election: %v", r)
+	for _, ordered := range []string{"steps", "all"} {
+		if r := route(ordered); len(r.GetMessageQueues()) != 4 {
+			t.Errorf("topic %s lost queues during an election: %v", ordered, r)
+		}
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
+
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
@@ -46,6 +48,32 @@ func TestRetryPolicyInSettings(t *testing.T) {
 	} {
 		if waits, attempts := b.retryPolicy(name); !slices.Equal(waits, want.waits) || attempts != want.attempts {
 			t.Errorf("%s: %v s, %d attempts", name, waits, attempts)
+		}
+	}
+}
+
+func TestAFIFOTopicOrdersItsGroups(t *testing.T) {
+	b := start(t)
+	chosen := catalog.NewGroup("chosen")
+	chosen.Attributes = map[string]string{catalog.StaysUnordered: "true"}
+	for _, g := range []catalog.Group{catalog.NewGroup("existing"), chosen} {
+		if err := b.svc.Admin.PutGroup(t.Context(), g); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		group, topic string
+		attempts     int32
+	}{{"new", "steps", math.MaxInt32}, {"existing", "steps", math.MaxInt32}, {"chosen", "steps", 17}, {"plain", "orders", 17}} {
+		subscription := &pb.Subscription{Group: resource(c.group), Subscriptions: []*pb.SubscriptionEntry{
+			{Topic: resource(c.topic), Expression: &pb.FilterExpression{Type: pb.FilterType_TAG, Expression: "*"}}}}
+		s := awaitSettings(t, b.sendSettings(c.group, &pb.Settings{ClientType: pb.ClientType_PUSH_CONSUMER.Enum(),
+			PubSub: &pb.Settings_Subscription{Subscription: subscription}}))
+		stored, _ := b.svc.Admin.Group(c.group)
+		isOrdered := c.attempts != 17
+		if s.GetSubscription().GetFifo() != isOrdered || stored.ConsumeMessageOrderly != isOrdered ||
+			s.GetBackoffPolicy().GetMaxAttempts() != c.attempts {
+			t.Errorf("%+v: got %v and %+v", c, s, stored)
 		}
 	}
 }

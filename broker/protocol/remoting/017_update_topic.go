@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
@@ -55,7 +56,7 @@ func (c *conn) changeTopic(f *wire.Frame) *service.Error {
 	} else if err == nil && strings.Contains(f.String("attributes"), catalog.ReserveTime) { // Contrail's tools resend all attributes
 		c.s.svc.Admin.HonorReserveTime(&t)
 	}
-	if err == nil && !fromContrail(f) {
+	if err == nil && !f.Bool(inspect.KeysMayMove, false) {
 		err = c.s.svc.CheckOrder(&t)
 	}
 	if err != nil {

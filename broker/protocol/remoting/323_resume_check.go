@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// resumeCheck handles RESUME_CHECK_HALF_MESSAGE, with which RocketMQ's dashboard has a discarded transaction checked again.
+// resumeCheck handles RESUME_CHECK_HALF_MESSAGE, with which RocketMQ's admin client has a discarded transaction checked again.
 // msgId is the offset message ID of its message in TRANS_CHECK_MAX_TIME_TOPIC. Unlike in RocketMQ, repeating the request
 // does not store the message twice.
 func resumeCheck(c *conn, call *rpc.Call, f *wire.Frame) {

@@ -26,11 +26,11 @@ func TestTransactionCheckViaFollower(t *testing.T) {
 		&message.Draft{Topic: []byte("orders"), BornHost: netip.MustParseAddrPort("10.0.0.1:1"),
 			StoreHost: netip.MustParseAddrPort("10.0.0.1:1")})
 	asked := func() string {
-		client, ask, _, ok := l.server.Producer(group.Sender{Group: "pg", ClientID: "sender"})
-		if ok {
-			ask(&service.Check{UniqKey: "k", Message: m})
+		target := l.server.Producer(group.Sender{Group: "pg", ClientID: "sender"})
+		if target.Send != nil {
+			target.Send(&service.Check{UniqKey: "k", Message: m})
 		}
-		return client
+		return target.ClientID
 	}
 	if got := asked(); got != "sender" {
 		t.Fatalf("the check went to %q", got)

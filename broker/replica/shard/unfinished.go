@@ -16,9 +16,6 @@ import (
 // discarded transactions that nobody has handled. The leader just leaves those messages out of its deletions, so every replica's keeper
 // copies them before it frees their segment. The replicas vote on when to let them go: by their age, and by the free disk space.
 
-// DefaultKeepUnfinished is the default for Options.KeepUnfinished on a node.
-const DefaultKeepUnfinished = 30 * 24 * time.Hour
-
 // Work answers the questions about unfinished work that the shard's state cannot. Its methods may read from the disk, and are called
 // from any goroutine.
 type Work interface {

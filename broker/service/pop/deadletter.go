@@ -121,11 +121,13 @@ const maxHeadAttempts = 5
 // DeadLetterHead dead-letters and acknowledges the first in-flight message of an ordered queue on behalf of an
 // operator, and waits until both are committed. It does nothing if that message is no longer at offset.
 func (s *Service) DeadLetterHead(c *core.Client, k delivery.Key, offset int64) *core.Error {
+	var batch delivery.Lease // in which the message was last delivered
 	for range maxHeadAttempts { // another pop of the message invalidates the handle, and the ack then has no effect
 		head, ok := s.store.Deliveries.Head(k, offset)
 		if !ok || head.Offset != offset {
-			return nil
+			return s.takeBack(c, &batch)
 		}
+		batch = head.Lease
 		done := make(chan *core.Error, 1)
 		s.deadLetter(s.orderedAck(c, &head.Lease, offset), int32(head.Times)+1, message.DeadUnblocked,
 			func(err *core.Error) { done <- err })
@@ -134,6 +136,26 @@ func (s *Service) DeadLetterHead(c *core.Client, k delivery.Key, offset int64) *
 		}
 	}
 	return core.Reject(core.CodeSystemBusy, "the message is in the dead-letter queue, but still blocks its queue; try again")
+}
+
+// takeBack makes the messages that are still in flight in batch available again, if their group retries without limit. A gRPC
+// push consumer retries a message from its own memory, and would never get to those that it received behind it.
+func (s *Service) takeBack(c *core.Client, batch *delivery.Lease) *core.Error {
+	if g, ok := s.store.Catalog.Group(batch.Group); !ok || !g.RetriesWithoutLimit() {
+		return nil
+	}
+	results := make(chan *core.Error, len(batch.Offsets))
+	for _, offset := range batch.Offsets {
+		s.ChangeInvisible(&ChangeRequest{AckRequest: *s.orderedAck(c, batch, offset)}, func(_ Changed, err *core.Error) { results <- err })
+	}
+	for range batch.Offsets {
+		err := <-results
+		isSettled := err == nil || err.Code == core.CodeNoMessage
+		if !isSettled {
+			return err
+		}
+	}
+	return nil
 }
 
 // orderedAck returns the ack for a message in the lease of an ordered queue.

@@ -47,10 +47,13 @@ func TopicCommand() *cobra.Command {
 				return fmt.Errorf("invalid --to %d: must be a positive number of queues", to)
 			}
 			return w.updateTopic(cmd.OutOrStdout(), args[0],
-				admin.Queues{Read: to, Write: to, Grow: true, Groups: w.BrokerGroups})
+				admin.Queues{Read: to, Write: to, Grow: true, Force: q.Force, Groups: w.BrokerGroups})
 		},
 	}
 	add.Flags().Int32Var(&to, "to", 0, "new number of queues in each broker group")
+	for _, change := range []*cobra.Command{update, add} {
+		change.Flags().BoolVar(&q.Force, "force", false, "go ahead even if ordered messages could be overtaken")
+	}
 	c.AddCommand(w.listTopicsCommand(), w.showTopicCommand(), w.createTopicCommand(), w.deleteTopicCommand())
 	connect.AcceptsToken(c.Commands()...)
 	c.AddCommand(replacedBySet(update), replacedBySet(add), connect.Rejects(topicIDsCommand(), "groups"),

@@ -260,7 +260,7 @@ groups:
           alarm: half-message-old
           severity: major
         annotations:
-          description: Its producers are gone or do not respond to transaction checks. The message is not delivered and will eventually be discarded. Find the producer group on the Transactions page. Check that one of its producers runs, and what its transaction checker answers.
+          description: Its producers are gone or do not respond to transaction checks. The message is not delivered until the transaction is committed. Find the producer group on the Transactions page. Check that one of its producers runs, and what its transaction checker answers.
           page: __CONSOLE__/transactions
           runbook_url: __CONSOLE__/docs/runbook#half-message-old
           summary: The oldest half message has waited {{ $value | humanizeDuration }} for its producer's decision (threshold 3m)
@@ -272,7 +272,7 @@ groups:
           alarm: transaction-given-up
           severity: major
         annotations:
-          description: No producer decided these transactions within the allowed number of checks. The messages will not be delivered. Find them on the Transactions page, and check with the producers' owner which ones should have been sent.
+          description: No producer decided these transactions within the allowed number of checks, or within the retention. The messages are not delivered unless you act. Find them on the Transactions page. Once their producers work again, have them checked again there, or commit them yourself.
           page: __CONSOLE__/transactions?tab=parked
           runbook_url: __CONSOLE__/docs/runbook#transaction-given-up
           summary: 'Half messages discarded in the last 15m: {{ printf "%.0f" $value }} (threshold 0)'
@@ -496,10 +496,10 @@ groups:
           alarm: deleted-early
           severity: major
         annotations:
-          description: The retention times do not fit in the size limit. Consumers that are behind can lose messages, and replays reach less far back. Raise log.keepBytes, or shorten the retention of the largest topics so that it fits.
+          description: The log has reached log.keepBytes, or the disk has no space for the backlogs and dead letters that have outlived the retention. Consumers that are behind can lose messages, and replays reach less far back. Add disk space, raise log.keepBytes if it is set, or shorten the retention of the largest topics. Let groups that are far behind catch up, or mark them as unused.
           page: __CONSOLE__/
           runbook_url: __CONSOLE__/docs/runbook#deleted-early
-          summary: '{{ $labels.node_id }} deleted messages early because log.keepBytes was reached'
+          summary: '{{ $labels.node_id }} deleted messages early for lack of space'
       - alert: ContrailClockJumped
         expr: max by (cluster, namespace, service, node_id) (contrail_clock_jump_seconds{namespace="__NAMESPACE__",service="__SERVICE__"}) > 10
         labels:

@@ -13,7 +13,6 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -363,7 +362,7 @@ func MarkDeadLetters(c *call.Call, in *call.GroupPath, b *api.MarkLetters) (*api
 	for i, offset := range b.Offsets {
 		letters[i] = api.LetterRef{Broker: b.Broker, Offset: offset}
 	}
-	if err := cmp.Or(call.CheckCount("offsets", len(letters), service.MaxMarked), checkLetters(c, letters)); err != nil {
+	if err := cmp.Or(call.CheckCount("offsets", len(letters), inspect.MaxMarked), checkLetters(c, letters)); err != nil {
 		return nil, err
 	}
 	for _, l := range letters {

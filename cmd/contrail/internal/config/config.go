@@ -84,6 +84,8 @@ type Config struct {
 		KeepLetters Duration `yaml:"keepDeadLettersFor"`
 		// IgnoreStored makes the node use the three limits above even if the cluster stores others.
 		IgnoreStored bool `yaml:"ignoreStoredRetention"`
+		// KeepUnfinished is the retention of backlogs and unhandled dead letters. It applies only if it is longer than KeepFor.
+		KeepUnfinished Duration `yaml:"keepUnfinishedFor"`
 		// WaitAfterGap is how long a single node deletes nothing by age if it starts long after its last write.
 		WaitAfterGap Duration `yaml:"waitAfterGap"`
 		// MaxFormat keeps the cluster from using the log commands of later format versions. 0 means no limit.
@@ -153,6 +155,7 @@ func Default() Config {
 	c.Console.Actions, c.Console.LocalMetrics, c.Console.OIDC = true, true, defaultOIDC()
 	c.Console.MetricsTopics, c.Console.MetricsGroups = 2000, 1000
 	c.Log.SegmentBytes, c.Log.Ack, c.Log.KeepFor = 128<<20, "fdatasync", Duration(72*time.Hour)
+	c.Log.KeepUnfinished = Duration(30 * 24 * time.Hour)
 	c.Log.WaitAfterGap = Duration(time.Hour)
 	c.Log.MaxMessage, c.Log.AutoTopic, c.Log.AutoGroup, c.Log.TraceTopic = service.MaxMessageDefault, true, true, true
 	c.Log.PullMessages, c.Timers.MaxDelay = service.PullMessagesDefault, Duration(service.MaxDelayDefault)
@@ -281,6 +284,8 @@ func (c *Config) checkStore() error {
 	switch {
 	case l.WaitAfterGap < 0:
 		return fmt.Errorf("invalid log.waitAfterGap %v: must not be negative", time.Duration(l.WaitAfterGap))
+	case l.KeepUnfinished < 0:
+		return fmt.Errorf("invalid log.keepUnfinishedFor %v: must not be negative", time.Duration(l.KeepUnfinished))
 	case l.MaxFormat != 0 && l.MaxFormat < 8:
 		return fmt.Errorf("invalid log.maxFormat %d: must be at least 8", l.MaxFormat)
 	case l.Store == "" && setsKeepLocal:

@@ -72,7 +72,7 @@ func (c *Timers) Delays() (out []time.Duration, err error) {
 type transactionsConfig struct {
 	Timeout   Duration `yaml:"timeout"`       // before the first check
 	Interval  Duration `yaml:"checkInterval"` // between checks
-	ChecksMax int32    `yaml:"checksMax"`     // number of checks after which the message goes to TRANS_CHECK_MAX_TIME_TOPIC
+	ChecksMax int32    `yaml:"checksMax"`     // number of received checks after which the message goes to TRANS_CHECK_MAX_TIME_TOPIC
 }
 
 func defaultTransactions() transactionsConfig {

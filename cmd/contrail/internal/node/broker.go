@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/release"
 	"github.com/contrailmq/contrail/broker/cluster/groups"
 	"github.com/contrailmq/contrail/broker/cluster/member"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
@@ -28,6 +29,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/starts"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/telemetry"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/backend"
@@ -146,6 +148,8 @@ func (n *node) serviceOptions(b *groups.Replica) service.Options {
 		StoreHost:  b.Store, FS: vfs.OS{}, Dir: b.LogDir(), SegmentBytes: int64(c.Log.SegmentBytes),
 		Durable:         c.Log.Ack == "fdatasync",
 		Retention:       n.retention.Limits,
+		KeepUnfinished:  time.Duration(c.Log.KeepUnfinished),
+		IsUnused:        func(g *inspect.Group) bool { return findings.Unused(g, n.objects.Current()) },
 		MaxMessage:      int(c.Log.MaxMessage),
 		PullMessages:    c.Log.PullMessages,
 		AutoCreateTopic: c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,

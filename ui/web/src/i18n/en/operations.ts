@@ -90,7 +90,7 @@ export const deadLetters = {
   inRange: 'within the selected time range',
   browsing: 'Browsing does not affect consumers.',
   histogram: 'Dead letters over time. Drag to filter.',
-  retention: 'Dead letters are kept as long as other messages, or longer with log.keepDeadLettersFor.',
+  retention: 'Dead letters that are neither resent nor marked as handled are kept for 30 days by default.',
   empty: 'No dead letters',
   emptyText: 'A message moves to the group’s dead-letter queue when it runs out of retries.',
   noneMatch: 'No matching dead letters',

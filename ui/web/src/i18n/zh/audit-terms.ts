@@ -80,6 +80,7 @@ const actions: Record<string, string> = {
   'cluster.set-retention': '设置保留策略',
   'cluster.remove-group': '移除 Broker 组',
   'cluster.undrain': '恢复节点',
+  'dead-letter.mark': '将死信标记为已处理',
   'dead-letter.resend-changed': '修改后重发死信',
   'finding.forget-normal': '取消正常标记',
   'finding.mark-normal': '标记为正常',

@@ -82,7 +82,7 @@ export const deadLetters: typeof en.deadLetters = {
   inRange: '限所选时间范围',
   browsing: '查看不会影响消费。',
   histogram: '死信的时间分布，拖动可筛选。',
-  retention: '死信的保留期与其他消息相同，可通过 log.keepDeadLettersFor 延长。',
+  retention: '未重发、也未标记为已处理的死信默认保留 30 天。',
   empty: '没有死信',
   emptyText: '消息的重试次数用尽后，会进入消费组的死信队列。',
   noneMatch: '没有符合条件的死信',

@@ -222,7 +222,11 @@ function Actions({ group, dead, resend }: ActionsProps): ReactNode {
       ) : (
         <span className="dim">{w.allResent}</span>
       )}
-      <NoteButton group={group} offsets={dead.openOffsets} about={`${w.count(count(dead.letters))} · ${textOf(dead, t).replace(/[.。]$/, '')}`} />
+      <NoteButton
+        group={group}
+        offsets={dead.openOffsets}
+        about={`${w.count(count(dead.letters))} · ${textOf(dead, t).replace(/[.。]$/, '')}`}
+      />
     </div>
   )
 }

@@ -56,7 +56,12 @@ export function DecideDialog({ half: h, outcome, close }: { half: Transaction; o
         {state.done ? t.close : t.actions.cancel}
       </button>
       {!state.done && (
-        <ActionButton danger={outcome !== 'check'} test="decide-go" disabled={state.busy || reason.trim() === ''} onClick={() => void run()}>
+        <ActionButton
+          danger={outcome !== 'check'}
+          test="decide-go"
+          disabled={state.busy || reason.trim() === ''}
+          onClick={() => void run()}
+        >
           {w[outcome]}
         </ActionButton>
       )}
