@@ -64,7 +64,7 @@ func (s *Service) orderedBacklog(e *catalog.Entry) (backlog int64, hasReader boo
 		return backlog, len(s.Lite.Groups(e.Name)) > 0
 	}
 	readers := slices.DeleteFunc(s.Inspect.TopicGroups(e.Name), IsSystemGroup)
-	if len(readers) == 0 && e.IsFIFO() && s.hasUnstartedOrderedGroup() { // the topic may be waiting for it
+	if len(readers) == 0 && e.IsFIFO() { // its first consumer will get these messages
 		backlog, _ = s.contentOf(e)
 		return backlog, false
 	}
@@ -85,12 +85,6 @@ func (s *Service) orderedBacklog(e *catalog.Entry) (backlog int64, hasReader boo
 		backlog, hasReader = max(backlog, lag), true
 	}
 	return backlog, hasReader
-}
-
-func (s *Service) hasUnstartedOrderedGroup() bool {
-	return slices.ContainsFunc(s.store.Catalog.Groups(), func(g catalog.Group) bool {
-		return g.ConsumeMessageOrderly && !s.store.Offsets.HasGroup(g.Name)
-	})
 }
 
 // SiblingOrder is an optional interface of Options.Siblings.

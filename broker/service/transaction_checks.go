@@ -97,7 +97,7 @@ func (s *Transactions) checkDue(led time.Time) {
 	for {
 		check, give, _ := s.store.Txn.Due(time.Now().UnixMilli(), settings, maxChecksPerRound)
 		for i := range give {
-			s.discard(&give[i])
+			s.discard(&give[i], settings)
 		}
 		s.sendChecks(check, led)
 		if len(check)+len(give) < maxChecksPerRound {
@@ -109,8 +109,8 @@ func (s *Transactions) checkDue(led time.Time) {
 // discard ends a transaction that was never decided, and moves its message to a topic where an
 // operator can find it (TransactionalMessageServiceImpl,
 // DefaultTransactionalMessageCheckListener.resolveDiscardMsg).
-func (s *Transactions) discard(h *txn.Half) {
-	s.end(s.store.Opts.Transactions.DiscardRequest(h), nil, func(err *core.Error) {
+func (s *Transactions) discard(h *txn.Half, settings txn.Settings) {
+	s.end(settings.DiscardRequest(h), nil, func(err *core.Error) {
 		if err != nil && !err.NotLeader() {
 			s.store.Opts.Log.Warn("cannot discard an undecided transaction; will retry",
 				"half", h.Offset, "group", h.Group, "err", err)
@@ -135,6 +135,11 @@ func (s *Transactions) sendChecks(halves []txn.Half, led time.Time) {
 	}
 	for i := range halves {
 		h := &halves[i]
+		// An open transaction keeps every later segment too, whereas a discarded one is copied out of the log.
+		if hurried := settings.Hurried(); s.store.Shard.HoldsBackLog(h) && hurried.ShouldDiscard(time.Now().UnixMilli(), h) {
+			s.discard(h, hurried)
+			continue
+		}
 		question, err := s.newCheck(h)
 		if err != nil {
 			s.store.Opts.Log.Warn("cannot read a half message; postponing its check", "half", h.Offset,

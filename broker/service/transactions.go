@@ -87,7 +87,7 @@ func (s *Transactions) End(e *EndTxn, done func(*core.Error)) {
 	if e.FromCheck {
 		w.How = entry.TxnByCheck
 	}
-	if s.commitLate(w, e, done) {
+	if s.decideLate(w, e, done) {
 		return
 	}
 	if rejection := s.mayEnd(&w, e); rejection != nil {

@@ -8,7 +8,6 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
-	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/state/txn"
@@ -17,7 +16,7 @@ import (
 // Discarding a transaction does not decide it. Its message can be reopened once: it is stored as a new half message, which is then
 // checked and ended like any other. The same log entry records the discarded message as handled, so that it cannot be committed twice.
 
-// reopenTimeout limits how long a producer's late commit waits for its transaction to be reopened.
+// reopenTimeout limits how long a producer's late decision waits for its transaction to be reopened.
 const reopenTimeout = 10 * time.Second
 
 // discardQueue returns the queue of discarded transactions, or nil if there has been none.
@@ -117,12 +116,9 @@ func (s *Transactions) Recheck(ctx context.Context, position int64, by string) *
 	return nil
 }
 
-// commitLate handles a producer's commit of a transaction that has been discarded, such as one whose local transaction took longer
-// than all its checks. It reports whether w is such a commit, and then calls done.
-func (s *Transactions) commitLate(w txn.EndRequest, e *EndTxn, done func(*core.Error)) bool {
-	if w.Decision != entry.TxnCommit {
-		return false
-	}
+// decideLate handles a producer's decision on a transaction that has been discarded, such as one whose local transaction took longer
+// than all its checks. It reports whether w is such a decision, and then calls done.
+func (s *Transactions) decideLate(w txn.EndRequest, e *EndTxn, done func(*core.Error)) bool {
 	v := s.discardedAt(w.Offset, w.Position)
 	if v == nil || text(v.Properties(), message.PropProducerGroup) != w.Group || s.store.Shard.IsOtherMessage(v, e.IDs...) {
 		return false

@@ -124,6 +124,28 @@ func TestOnlyItsOwnProducersCommitADiscardedTransaction(t *testing.T) {
 	})
 }
 
+func TestLateRollbackDecidesADiscardedTransaction(t *testing.T) {
+	withDiscarded(t, false, func(s *stalled, half Result, listed inspect.Transaction) {
+		s.must(endTxn(s.t, s.Service, EndTxn{Group: "pg", Offset: half.QueueOffset, Position: half.Position, Decision: TxnRollback}))
+		s.discarded(0)
+		if s.Transactions.Decide(s.t.Context(), listed.Offset, listed.Position, true, "li") == nil {
+			t.Error("an operator has committed what its producer rolled back")
+		}
+	})
+}
+
+// The maximum age is three days, but the log is kept for a minute.
+func TestWaitingTransactionDoesNotHoldBackTheLog(t *testing.T) {
+	withStalledGroup(t, func(s *stalled) {
+		s.Transactions.SetCheckerFinder(fixedTarget{})
+		sendHalf(s.t, s.Service, s.client, "paid")
+		time.Sleep(10 * time.Minute)
+		s.discarded(0)
+		s.outlive()
+		s.discarded(1)
+	})
+}
+
 func TestDiscardedTransactionIsCheckedAgain(t *testing.T) {
 	withDiscarded(t, false, func(s *stalled, _ Result, listed inspect.Transaction) {
 		for range 2 {

@@ -252,3 +252,16 @@ func TestUnfinishedWorkNeverFillsTheDisk(t *testing.T) {
 		})
 	}
 }
+
+// Two consumers with one client ID leave some queues to nobody.
+func TestBacklogStaysInAQueueThatItsGroupHasNotReached(t *testing.T) {
+	withStalledGroup(t, func(s *stalled) {
+		s.must(s.Admin.PutTopic(s.t.Context(), catalog.NewTopic("pair", 2)))
+		s.commit("pair", 0, "billing@1")
+		ok(s.t, send(s.t, s.Service, s.client, header("pair", "k", 1), "waits"))
+		s.outlive()
+		if first, _ := s.Offsets.Min("pair", 1); first != 0 {
+			t.Errorf("the queue starts at %d", first)
+		}
+	})
+}

@@ -72,6 +72,15 @@ func TestARetryLimitOfAnOrderedGroupSurvivesExportAndApply(t *testing.T) {
 	}
 }
 
+func TestARetryLimitFromBeforeAGroupWasOrderedApplies(t *testing.T) {
+	server := " --server " + startDefiningConsole(t)
+	mustRun(t, "group set billing --max-retries 16"+server)
+	mustRun(t, "group set billing --ordered"+server)
+	if out := mustRun(t, "export"+server); !strings.Contains(out, "maxRetries: 16") {
+		t.Errorf("exported\n%s", out)
+	}
+}
+
 func TestDLQMark(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	dead := make(chan *service.Error, 1)

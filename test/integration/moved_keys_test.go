@@ -14,13 +14,12 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// One message waits in one broker group. Every way to move its key is refused, also in the other broker groups.
+// One message waits for its first consumer in one broker group. Every way to move its key is refused, also in the other broker groups.
 func TestKeysDoNotMoveUnderAnOrderedBacklog(t *testing.T) {
 	testenv.InTurn(t, 4)
 	c := harness.StartCluster(t, harness.ClusterOptions{})
 	n := c.Nodes[0]
 	n.Contrail("topic", "create", "steps", "--type", "FIFO", "--queues", "2", "--groups", "broker-a,broker-b")
-	n.Contrail("group", "create", "dispatch", "--ordered")
 	n.Contrail("produce", "steps", "picked up", "--ordered-by", "parcel-17")
 	console := " --server http://" + n.Console
 	for _, command := range []string{"topic set steps --queues 4" + console, "topic set steps --extend-to broker-c" + console,

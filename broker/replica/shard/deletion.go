@@ -97,6 +97,7 @@ func (s *deleter) tick(now time.Time) {
 	s.plannedAt = now
 	p := s.newPlan(s.tally.agreedVote())
 	p.term, p.unlogged, p.periodic = s.role.servingTerm(), s.deletesUnlogged(), s.floorDue
+	p.isAlone = s.tally.solo() || len(s.tally.members().GetVoters()) == 1
 	switch {
 	case p.unlogged && p.Paused && s.clock.uptime(now) > retentionEvery: // earlier versions do not report
 		p.Now = s.tally.own().Vote.Now

@@ -22,6 +22,7 @@ type plan struct {
 	movesFloor bool             // apply the cluster's limits, in addition to the topics' own
 	periodic   bool             // part of a retention pass; the plans in between rarely free a file, so they do not count as upkeep
 	unlogged   bool             // see deletesUnlogged
+	isAlone    bool             // no other replica has the messages
 	term       uint64           // the only term in which the plan may be proposed
 	shortened  map[string]int64 // replaces Now for the topics in deleter.shortened
 
@@ -59,7 +60,8 @@ func (p *plan) make() error {
 	}
 	p.Log = p.boundary(p.Log)
 	p.Aged, p.Letters = min(p.Aged, p.Log), min(p.Letters, p.Log)
-	if first := p.segments[0].FirstPos; old != nil && first > old.Log { // a full disk has made this replica free more than the floor
+	// A full disk may have made this replica free more than the floor. Those messages are gone unless another replica has them.
+	if first := p.segments[0].FirstPos; p.isAlone && old != nil && first > old.Log {
 		p.Released = max(p.Released, first)
 	}
 	p.groups = p.s.offsets.ByTopic()

@@ -25,7 +25,8 @@ type guardedProposals struct {
 	lockNow      atomic.Int64 // the leader's lock clock, in milliseconds
 	locking      atomic.Int64 // lock commands that have not completed
 	delivered    deliveryRecords
-	undecidedSeq uint64 // last segment reported as held back by an open transaction
+	undecidedSeq uint64       // last segment reported as held back by an open transaction
+	wantedBelow  atomic.Int64 // the end of that segment
 }
 
 // Proposal guards a batch with a precondition. It is used for writes that depend on the state, such

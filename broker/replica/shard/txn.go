@@ -77,6 +77,9 @@ type halfOffset int64
 
 func halfKey(offset int64) uint64 { return KeyOf(halfOffset(offset)) }
 
+// HoldsBackLog reports whether an open transaction keeps a segment from being deleted or offloaded. It is safe for concurrent use.
+func (s *Shard) HoldsBackLog(h *txn.Half) bool { return h.Position < s.guarded.wantedBelow.Load() }
+
 // undecided reports whether seg must be kept because it, or an earlier segment, holds a half
 // message that can still be committed. It emits one event per segment.
 func (s *guardedProposals) undecided(seg seglog.SegmentInfo) bool {
@@ -86,6 +89,7 @@ func (s *guardedProposals) undecided(seg seglog.SegmentInfo) bool {
 	}
 	if s.undecidedSeq != seg.Seq {
 		s.undecidedSeq = seg.Seq
+		s.wantedBelow.Store(seg.EndPos)
 		s.event(journal.HeldByTransaction, "segment", seg.Seq, "offset", h.Offset, "producerGroup", h.Group)
 	}
 	return true

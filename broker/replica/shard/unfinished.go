@@ -91,9 +91,13 @@ func (p *plan) firstUnfinished(q *queue.Queue, limit int64) int64 {
 	}
 	for _, group := range readers {
 		c, known := p.s.offsets.Applied(offset.Key{Group: group, Topic: q.Topic, QueueID: q.ID})
-		if (known || isRetry) && c.Offset < limit && p.wants(group, q.Topic) {
-			limit = max(c.Offset, first)
+		if c.Offset >= limit || !p.wants(group, q.Topic) {
+			continue
 		}
+		if !known && !isRetry { // it reads the topic, but has yet to get to this queue
+			c.Offset = p.s.groupStart(group, q)
+		}
+		limit = min(limit, max(c.Offset, first))
 	}
 	if !awaitsOperator(q.Topic) {
 		return limit

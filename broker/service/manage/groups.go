@@ -25,7 +25,7 @@ func IsReservedGroup(name string) bool {
 func (s *snapshot) groupKind() kind[group] {
 	return kind[group]{
 		name: KindGroup, Table: setting.Groups, limit: service.GroupsMax,
-		checkName: checkGroupName, review: reviewGroup, note: setting.KeepUnordered, guard: guardGroup, put: s.putGroup,
+		checkName: checkGroupName, review: reviewGroup, note: setting.NoteChoices, guard: guardGroup, put: s.putGroup,
 	}
 }
 

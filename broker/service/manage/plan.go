@@ -216,8 +216,9 @@ func (k *kind[C]) plan(step *Step, all []inspect.BrokerGroup, given Values, mode
 		if err != nil {
 			return parse.Join(err, taken)
 		}
-		// A file may list every default, as an exported spreadsheet does.
-		isNoted := k.note != nil && (source == "" || mode == ModeUpdate) && k.note(&next, stated)
+		// A spreadsheet lists every default, and a file that is applied again must change nothing.
+		isChosen := !fromFile || mode == ModeReplace && source == ""
+		isNoted := k.note != nil && isChosen && k.note(&next, stated)
 		if exists && !isNoted && maps.Equal(k.Values(&base), k.Values(&next)) {
 			continue
 		}

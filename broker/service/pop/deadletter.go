@@ -121,7 +121,7 @@ const maxHeadAttempts = 5
 // DeadLetterHead dead-letters and acknowledges the first in-flight message of an ordered queue on behalf of an
 // operator, and waits until both are committed. It does nothing if that message is no longer at offset.
 func (s *Service) DeadLetterHead(c *core.Client, k delivery.Key, offset int64) *core.Error {
-	var batch delivery.Lease // in which the message was last delivered
+	var batch delivery.Lease    // in which the message was last delivered
 	for range maxHeadAttempts { // another pop of the message invalidates the handle, and the ack then has no effect
 		head, ok := s.store.Deliveries.Head(k, offset)
 		if !ok || head.Offset != offset {

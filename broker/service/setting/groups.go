@@ -89,14 +89,18 @@ func setOrdered(g *group, on bool) {
 	attribute(catalog.StaysUnordered, "true")(g, !on)
 }
 
-// KeepUnordered records that a user has asked for an unordered group, which Groups.With cannot tell from the default. It reports
-// whether that changes g, which must be a result of With.
-func KeepUnordered(g *group, stated Values) bool {
-	if stated["ordered"] != "false" || g.Attributes[catalog.StaysUnordered] != "" {
-		return false
+// NoteChoices records that a user has asked for an unordered group or for the usual number of retries, which Groups.With cannot tell
+// from the defaults. It reports whether that changes g, which must be a result of With.
+func NoteChoices(g *group, stated Values) (changed bool) {
+	if stated["ordered"] == "false" && g.Attributes[catalog.StaysUnordered] == "" {
+		setOrdered(g, false)
+		changed = true
 	}
-	setOrdered(g, false)
-	return true
+	if stated["maxRetries"] == strconv.Itoa(catalog.DefaultRetries) && !g.HasRetryLimit() {
+		attribute(catalog.LimitsRetries, "true")(g, true)
+		changed = true
+	}
+	return changed
 }
 
 // Unlimited is the value of maxRetries in an ordered group that has no limit.

@@ -21,6 +21,12 @@ func DefaultSettings() Settings {
 	return Settings{TimeoutMillis: 6_000, IntervalMillis: 30_000, ChecksMax: 15, MaxAgeMillis: 72 * 3_600_000}
 }
 
+// Hurried returns settings under which a transaction waits only as long as all its checks would take.
+func (s Settings) Hurried() Settings {
+	s.MaxAgeMillis = min(s.MaxAgeMillis, s.TimeoutMillis+int64(s.ChecksMax)*s.IntervalMillis)
+	return s
+}
+
 // DueRetryMillis is how long Due waits before it returns a half message again if no check or end was applied.
 const DueRetryMillis = 5_000
 
@@ -61,7 +67,7 @@ func (t *Table) Due(now int64, s Settings, limit int) (check, discard []Half, ne
 			return check, discard, top.At
 		}
 		t.schedule.heap.Pop()
-		if h := t.halfLocked(top.ID); s.shouldDiscard(now, &h) {
+		if h := t.halfLocked(top.ID); s.ShouldDiscard(now, &h) {
 			discard = append(discard, h)
 		} else {
 			check = append(check, h)
@@ -70,8 +76,8 @@ func (t *Table) Due(now int64, s Settings, limit int) (check, discard []Half, ne
 	}
 }
 
-// shouldDiscard reports whether h has used up its checks or reached the maximum age.
-func (s *Settings) shouldDiscard(now int64, h *Half) bool {
+// ShouldDiscard reports whether h has used up its checks or reached the maximum age.
+func (s *Settings) ShouldDiscard(now int64, h *Half) bool {
 	return h.Checks >= s.ChecksMax || now-h.StoredMillis >= s.MaxAgeMillis
 }
 
@@ -105,7 +111,7 @@ func (t *Table) Next(s Settings, h *Half) (at int64, discard bool) {
 	if i, open := t.open[h.Offset]; open && t.schedule != nil && t.slots[i].missed > 0 {
 		at = t.slots[i].wake
 	}
-	return at, s.shouldDiscard(at, h)
+	return at, s.ShouldDiscard(at, h)
 }
 
 // recordedMisses is how many missed checks in a row are all recorded. After those, only each doubling of their number is.

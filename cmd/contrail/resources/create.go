@@ -75,7 +75,7 @@ func (n *topicCreator) run(cmd *cobra.Command, name string) error {
 			isChecked = true
 		}
 		if n.View.Token() {
-			if has, err = createInConsole(n.brokerClient, api.KindTopic, name, given, n.topicSettings); err != nil {
+			if has, err = createInConsole(n.brokerClient, api.ModeMerge, api.KindTopic, name, given, n.topicSettings); err != nil {
 				return err
 			}
 			break
@@ -178,11 +178,15 @@ func (g *groupCreator) run(out io.Writer, name string) error {
 		if err = cmp.Or(err, setting.Groups.Check(&old, &next)); err != nil {
 			return fmt.Errorf("consumer group %s: %w", name, err)
 		}
-		if isNoted := setting.KeepUnordered(&next, g.settings()); exists && !isNoted && maps.Equal(setting.Groups.Values(&old), setting.Groups.Values(&next)) {
+		if isNoted := setting.NoteChoices(&next, g.settings()); exists && !isNoted && maps.Equal(setting.Groups.Values(&old), setting.Groups.Values(&next)) {
 			continue
 		}
 		if g.View.Token() {
-			if has, err = createInConsole(g.brokerClient, api.KindGroup, name, g.settings(), g.groupSettings); err != nil {
+			mode := api.ModeMerge
+			if source == "" { // a merge would take a stated default for no choice
+				mode = api.ModeCreate
+			}
+			if has, err = createInConsole(g.brokerClient, mode, api.KindGroup, name, g.settings(), g.groupSettings); err != nil {
 				return err
 			}
 			break

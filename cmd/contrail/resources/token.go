@@ -41,12 +41,12 @@ func (w *brokerClient) groupSettings(all []inspect.BrokerGroup, name string) (ma
 }
 
 // createInConsole creates a topic or consumer group in all broker groups, and returns the stored settings.
-func createInConsole[T any](w *brokerClient, kind, name string, given setting.Values,
+func createInConsole[T any](w *brokerClient, mode, kind, name string, given setting.Values,
 	read func([]inspect.BrokerGroup, string) (map[string]T, string, error)) (map[string]T, error) {
 	if err := w.RequireAllGroups(); err != nil {
 		return nil, err
 	}
-	r := api.ApplyDefinitions{Mode: api.ModeMerge}
+	r := api.ApplyDefinitions{Mode: mode}
 	if err := define(&r, kind, name, maps.Clone(given)); err != nil {
 		return nil, err
 	}

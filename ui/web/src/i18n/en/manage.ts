@@ -66,8 +66,8 @@ export const manage = {
     idFields:
       'Such as orderCode,buyer.id, or off. Leave empty for the fields that look like IDs, or start with auto to add to them. Applies to new messages.',
     inherit: 'Producers may use this topic as a template for new ones.',
-    maxRetries: 'After these, a message is dead-lettered. An ordered group has no limit unless you change this.',
-    ordered: 'For RocketMQ 5 consumers of FIFO topics.',
+    maxRetries: 'After these, a message is dead-lettered. By default 16, and no limit in an ordered group.',
+    ordered: 'For RocketMQ 5 consumers. A FIFO topic turns this on.',
     orderByKey: 'A slow or failing message holds back only its own message group, not its queue.',
     backoff: 'Such as 1s,5s,1m or exponential(5s,2,2h). Leave empty for RocketMQ’s delays.',
     retryQueues: 'With 0, messages that consumers send back are dropped.',

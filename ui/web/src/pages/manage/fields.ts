@@ -42,7 +42,7 @@ export const fields: Record<Kind, Field[]> = {
     { name: 'inherit', input: 'flag', initial: 'false', advanced: true },
   ],
   group: [
-    { name: 'maxRetries', input: 'number', initial: '16' },
+    { name: 'maxRetries', input: 'number' }, // its default depends on ordered
     { name: 'ordered', input: 'flag', initial: 'false' },
     { name: 'orderByKey', input: 'flag', initial: 'false' },
     ...info,
