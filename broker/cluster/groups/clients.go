@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/cluster/peer"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service/group"
@@ -87,7 +88,7 @@ func (k *registrySaver) fetch() {
 		if p.ID == k.set.Self || addr == "" {
 			continue
 		}
-		if r := fetchRegistry(addr); r != nil && r.Complete {
+		if r := fetchRegistry(&k.b.Pool, addr); r != nil && r.Complete {
 			k.b.Remoting.Load().Clients().Restore(r.AtMillis, r)
 			return
 		}
@@ -95,8 +96,8 @@ func (k *registrySaver) fetch() {
 }
 
 // fetchRegistry fetches a replica's client registry. It returns nil on failure.
-func fetchRegistry(addr string) *group.Snapshot {
-	r, err := clientsCall.Once(addr, registryFetchTimeout, peer.None{})
+func fetchRegistry(pool *admin.Pool, addr string) *group.Snapshot {
+	r, err := clientsCall.Pooled(pool, addr, registryFetchTimeout, peer.None{})
 	if err != nil {
 		return nil
 	}

@@ -42,7 +42,11 @@ func newInbound(t *Transport, socket net.Conn, addr string) *inbound {
 
 // read processes frames until the connection ends. It returns nil for a clean close.
 func (c *inbound) read() error {
-	c.br = bufio.NewReaderSize(keepAliveReader{c}, readBytes)
+	size := readBytes
+	if usesTLS(c.conn) { // it has a buffer of its own, so a large one would only add a copy
+		size = smallBytes
+	}
+	c.br = bufio.NewReaderSize(keepAliveReader{c}, size)
 	for {
 		n, err := io.ReadFull(c.br, c.head[:frameHead])
 		if err != nil && (n > 0 || !errors.Is(err, io.EOF)) {

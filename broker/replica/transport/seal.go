@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// maxRecord is the most data that one TLS record holds (RFC 8446, 5.1).
-const maxRecord = 16 << 10
+// smallBytes is the size of the buffers above TLS. Copying less than this is cheaper than a record or a call of its own.
+const smallBytes = 2 << 10
 
 // A recordSink is the connection below a dialer's TLS. Once it collects, the records stay in memory and the writer sends
 // them itself. crypto/tls would make one blocking system call for each record.
@@ -45,7 +45,7 @@ func newSealer(conn *tls.Conn) *sealer {
 	sink.mu.Lock()
 	defer sink.mu.Unlock()
 	sink.collecting = true
-	return &sealer{sink: sink, plain: bufio.NewWriterSize(conn, maxRecord)}
+	return &sealer{sink: sink, plain: bufio.NewWriterSize(conn, smallBytes)}
 }
 
 // seal returns the bytes to send for bufs. All of them must be sent, and are valid until the next call. A nil sealer
