@@ -87,7 +87,14 @@ func (a *Source) request(coordinator string, t *alertSyncRequest) ([]byte, error
 	if i < 0 {
 		return nil, errors.New("the cluster has no alert coordinator at the moment")
 	}
-	body, err := alertsCall.Once(a.Groups.Addr(a.Groups.Meta().Name, a.Groups.Nodes[i].ID), alertSyncTimeout, t)
+	var body []byte
+	var err error
+	meta := a.Groups.Meta()
+	if addr := a.Groups.Addr(meta.Name, a.Groups.Nodes[i].ID); t.Act == nil {
+		body, err = alertsCall.Pooled(&meta.Pool, addr, alertSyncTimeout, t)
+	} else { // an action is not safe to repeat
+		body, err = alertsCall.Once(addr, alertSyncTimeout, t)
+	}
 	if peer.Rejected(err) {
 		return nil, engine.ParseError(peer.Forwarded(err).Text)
 	}

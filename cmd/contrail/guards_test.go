@@ -62,7 +62,7 @@ func TestQueuesStayWhileAnOrderedGroupHasABacklog(t *testing.T) {
 func TestARetryLimitOfAnOrderedGroupSurvivesExportAndApply(t *testing.T) {
 	url := startDefiningConsole(t)
 	for _, limit := range []string{"    maxRetries: 16\n", "", "    maxRetries: 3\n", ""} {
-		group := "groups:\n  - name: billing\n    ordered: true\n" + limit
+		group := "groups:\n  - name: billing\n" + limit + "    ordered: true\n"
 		if out, err := applyText(t, url, group); err != nil || !strings.Contains(out, "1 changed") {
 			t.Fatalf("%q: %v\n%s", limit, err, out)
 		}

@@ -111,7 +111,8 @@ func (m *MissingTopics) logOverdue() {
 // is full.
 func (m *MissingTopics) all() (topics []missing.Topic, silent []string, full bool) {
 	asked, reports := groups.AskOthers(m.Groups, func(addr string) missing.Report {
-		report, _ := missingTopicsCall.Once(addr, missingTimeout, []rpc.Field{{Name: "missingTopics", Value: "true"}}) // see silent
+		request := []rpc.Field{{Name: "missingTopics", Value: "true"}}
+		report, _ := missingTopicsCall.Pooled(&m.Groups.Meta().Pool, addr, missingTimeout, request) // see silent
 		return report
 	})
 	own := m.Own()

@@ -163,9 +163,10 @@ func (l *link) endLocked() {
 	l.conn.Close()
 }
 
-// write sends queued frames until the link ends, using one vectored write for everything in the queue.
+// write sends queued frames until the link ends, with as few writes as possible. TLS has no vectored write.
 func (l *link) write(conn net.Conn) error {
 	var frames net.Buffers
+	out := bufio.NewWriterSize(conn, 16<<10) // a TLS record
 	for {
 		l.mu.Lock()
 		for len(l.queue) == 0 && !l.ended {
@@ -188,8 +189,9 @@ func (l *link) write(conn net.Conn) error {
 		l.queue = l.queue[:0]
 		l.mu.Unlock()
 		_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout))
-		rest := frames // WriteTo consumes its receiver
-		if _, err := rest.WriteTo(conn); err != nil {
+		rest := frames           // WriteTo consumes its receiver
+		_, _ = rest.WriteTo(out) // Flush returns its error too
+		if err := out.Flush(); err != nil {
 			return err
 		}
 		l.mu.Lock()
