@@ -59,7 +59,7 @@ func (w *brokerClient) listTransactions(out io.Writer, of inspect.TransactionQue
 		q := w.limitQuery()
 		q.Set("producerGroup", of.Group)
 		if of.Discarded {
-			q.Set("discarded", "true")
+			q.Set("discarded", "1")
 		}
 		err := w.View.Get("/api/v1/transactions", q, &all)
 		if w.Limit == 0 {

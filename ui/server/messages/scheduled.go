@@ -59,7 +59,7 @@ type transactionQuery struct {
 	call.ByKey
 	call.ByID
 	call.Limited
-	Discarded bool `query:"discarded" doc:"List the discarded transactions that still need a decision, instead of the open ones."`
+	Discarded call.Flag `query:"discarded" late:"1" doc:"Set to 1 to list the discarded transactions that still need a decision, instead of the open ones."`
 }
 
 // Transactions lists the oldest open or discarded transactions. The topic, key and ID filters see only the
@@ -74,7 +74,7 @@ func Transactions(c *call.Call, in *transactionQuery) (*inspect.TransactionList,
 	if topic != "" || key != "" || id != "" {
 		fetch = call.MaxLimit
 	}
-	list := o.Transactions(inspect.TransactionQuery{Group: in.ProducerGroup, Discarded: in.Discarded, Limit: fetch})
+	list := o.Transactions(inspect.TransactionQuery{Group: in.ProducerGroup, Discarded: bool(in.Discarded), Limit: fetch})
 	hasKey, err := in.keyFilter(c, &list)
 	if err != nil {
 		return nil, err

@@ -36,7 +36,7 @@ export function TransactionsPage() {
     producerGroup: params.producerGroup,
     topic: params.topic,
     key: params.key,
-    discarded: tab === 'parked' ? 'true' : undefined,
+    discarded: tab === 'parked' ? '1' : undefined,
   }
   return (
     <>
