@@ -56,6 +56,9 @@ func (b *broker) leaseThree(kind string) (receipts []string) {
 	topic.Attributes = map[string]string{"message.type": "FIFO"}
 	g.ConsumeMessageOrderly = kind == "ordered" || kind == "by-key"
 	g.Attributes = map[string]string{catalog.OrderByKey: fmt.Sprint(kind == "by-key")}
+	if !g.ConsumeMessageOrderly {
+		g.Attributes[catalog.StaysUnordered] = "true"
+	}
 	if err := cmp.Or(b.svc.Admin.PutTopic(t.Context(), topic), b.svc.Admin.PutGroup(t.Context(), g)); err != nil {
 		t.Fatal(err)
 	}

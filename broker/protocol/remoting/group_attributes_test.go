@@ -33,7 +33,7 @@ func TestGroupAttributes(t *testing.T) {
 		`{"+priority.factor":"101"}`:  `priority.factor: invalid value "101"; expected a number from 0 to 100`,
 		`{"+priority.factor":"high"}`: "a number from 0 to 100", `{"+lite.sub.model":"shared"}`: "Shared, Exclusive",
 		`{"+lite.sub.client.quota":"-2"}`: "a number of at least -1", `{"+lite.bind.topic":""}`: "a non-empty string",
-		`{"+color":"red"}`: `unsupported key: "color"; valid keys are contrail.order.by.key, lite.bind.topic`,
+		`{"+color":"red"}`: `unsupported key: "color"; valid keys are contrail.order.by.key, contrail.retries.limited`,
 	} {
 		f := c.do(wire.UpdateGroup, `{"groupName":"g","attributes":`+changes+`}`)
 		if f.Code != 29 || !strings.Contains(string(f.Remark), want) {

@@ -59,7 +59,7 @@ type transactionQuery struct {
 	call.ByKey
 	call.ByID
 	call.Limited
-	Discarded call.Flag `query:"discarded" late:"1" doc:"Set to 1 to list the discarded transactions that still need a decision, instead of the open ones."`
+	Discarded call.Flag `query:"discarded" late:"true" doc:"Set to 1 to list the discarded transactions that still need a decision, instead of the open ones."`
 }
 
 // Transactions lists the oldest open or discarded transactions. The topic, key and ID filters see only the
