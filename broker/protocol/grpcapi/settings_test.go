@@ -43,7 +43,7 @@ func TestRetryPolicyInSettings(t *testing.T) {
 		waits    []float64
 		attempts int32
 	}{
-		"plain": {usual, 17}, "ordered": {[]float64{1}, 17},
+		"plain": {usual, 17}, "ordered": {[]float64{1}, math.MaxInt32},
 		"forever": {[]float64{1}, math.MaxInt32}, "own": {[]float64{1, 2}, 4},
 	} {
 		if waits, attempts := b.retryPolicy(name); !slices.Equal(waits, want.waits) || attempts != want.attempts {
