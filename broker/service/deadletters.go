@@ -58,7 +58,7 @@ func (s *DeadLetters) List(group string, from int64, limit int) (list inspect.De
 		return list, nil
 	}
 	list.First, list.End, _ = q.Bounds()
-	list.DeletesAt = s.deletesAt(q, time.Now())
+	list.DeletesAt = s.deletesAt(q, 0, time.Now())
 	handled := s.store.Shard.Handled(q)
 	for at := max(from, list.First); at < list.End && len(list.Letters) < min(limit, MaxListLength); at++ {
 		v, err := messageIn(s.store, q, at)
@@ -75,11 +75,11 @@ func (s *DeadLetters) List(group string, from int64, limit int) (list inspect.De
 	return list, nil
 }
 
-// deletesAt estimates when retention will delete the oldest dead letter in q, in Unix ms. It
-// returns 0 if q is empty or there is no estimate.
-func (s *DeadLetters) deletesAt(q *queue.Queue, now time.Time) int64 {
+// deletesAt estimates when retention will delete the oldest dead letter in q at or after from, in Unix ms. It
+// returns 0 if there is none or there is no estimate.
+func (s *DeadLetters) deletesAt(q *queue.Queue, from int64, now time.Time) int64 {
 	first, end, _ := q.Bounds()
-	if end == first {
+	if first = max(first, from); first >= end {
 		return 0
 	}
 	at, err := s.store.StoreTime(q, first)

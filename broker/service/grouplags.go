@@ -105,7 +105,8 @@ func (s *Inspect) dead(group string, now time.Time) inspect.Dead {
 	for _, q := range t.Queues() { // there is only one; see deadQueues
 		first, end, _ := q.Bounds()
 		d.Total, d.Kept = d.Total+end, d.Kept+end-first
-		d.DeletesAt = s.deadLetters.deletesAt(q, now)
+		handled := s.store.Shard.Handled(q) // nobody misses those
+		d.DeletesAt = s.deadLetters.deletesAt(q, handled.Next(first), now)
 		recent := storedSince(q, now.Add(-inspect.DeadRecent))
 		d.Recent += recent
 		d.Resent = s.deadLetters.allResent(group, q, end-recent, end)

@@ -82,7 +82,7 @@ func (s *Service) planUnblock(r *UnblockRequest) (u inspect.Unblock, err *core.E
 	if row.Head == nil {
 		return reject("is not blocked for %s: no consumer holds one of its messages in order", r.Group)
 	}
-	u.Head = *row.Head
+	u.Head, u.RetriesWithoutLimit = *row.Head, config.RetriesWithoutLimit()
 	_, u.Popped = s.store.Deliveries.Head(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}, r.Offset)
 	u.Again = max(0, row.InFlight-1)
 	if row.ByKey {

@@ -81,6 +81,14 @@ func TestARetryLimitFromBeforeAGroupWasOrderedApplies(t *testing.T) {
 	}
 }
 
+func TestAChoiceToStayUnorderedIsExported(t *testing.T) {
+	server := " --server " + startDefiningConsole(t)
+	mustRun(t, "group set billing --ordered=false"+server)
+	if out := mustRun(t, "export"+server); !strings.Contains(out, "ordered: false") {
+		t.Errorf("exported\n%s", out)
+	}
+}
+
 func TestDLQMark(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	dead := make(chan *service.Error, 1)

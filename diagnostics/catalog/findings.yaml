@@ -405,6 +405,9 @@ queue-not-pulled:
 blocking-key:
   en: "Queue {queue} of {broker} {ended:tense|is|was} ordered by key. The message at offset {offset} {ended:tense|holds|held} back its own message group."
   zh: "{broker} 的队列 {queue} 按键有序。位点 {offset} 的消息阻塞了所在的消息组。"
+blocking-id:
+  en: "Message {messageId}, at offset {offset}, {ended:tense|is|was} first in queue {queue} of {topic} on {broker}. To preview moving it to the dead-letter queue, run contrail group unblock {group} --topic {topic} --broker-group {broker} --queue {queue}"
+  zh: "消息 {messageId}（位点 {offset}）位于 {topic} 在 {broker} 上的队列 {queue} 的队首。如需预览将其转入死信队列的结果，请执行 contrail group unblock {group} --topic {topic} --broker-group {broker} --queue {queue}"
 blocking-message:
   en: "The queue {ended:tense|is|was} consumed in order, so all later messages {ended:tense|wait|waited} for this message."
   zh: "该队列为顺序消费，后续消息都在等待这条消息。"
@@ -420,6 +423,9 @@ deadline-default:
 silence-learned:
   en: "By the group's own history, a silence of more than {deadline:duration} {ended:tense|is|was} a missed deadline."
   zh: "根据该组自身的历史，超过 {deadline:duration}没有确认即为超过时限。"
+silence-ordered:
+  en: "An ordered queue counts as blocked after {deadline:duration} without progress."
+  zh: "顺序队列超过 {deadline:duration}没有进展即视为阻塞。"
 silence-for-locks:
   en: "An ordered queue may be silent for up to {deadline:duration} while its lock changes hands."
   zh: "顺序队列的锁易主期间，最多允许 {deadline:duration}没有确认。"

@@ -203,6 +203,9 @@ check-not-asked:
 check-not-queried:
   en: "The consumers were not queried for this check."
   zh: "本次诊断未查询消费者。"
+check-blocked-by:
+  en: "Message {messageId}, at offset {offset}, blocks queue {queue} of {topic} on {broker}."
+  zh: "消息 {messageId}（位点 {offset}）阻塞了 {topic} 在 {broker} 上的队列 {queue}。"
 check-no-head:
   en: "Live diagnosis sees no blocked ordered queue."
   zh: "实时诊断未发现被阻塞的顺序队列。"

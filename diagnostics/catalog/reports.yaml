@@ -72,8 +72,8 @@ unused-total:
   en: "Housekeeping: {count:count|unused consumer group holds|unused consumer groups hold} {backlog:count|message|messages}; see contrail group unused."
   zh: "待清理：{count:number} 个未使用的消费组堆积了 {backlog:number} 条消息，请使用 contrail group unused 查看。"
 now-unused:
-  en: "{name} is unused until a consumer connects, and sends no alerts. Its backlog of {backlog:count|message|messages} is kept."
-  zh: "{name} 已标记为未使用，在有消费者连接之前不会触发告警。堆积的 {backlog:number} 条消息仍会保留。"
+  en: "{name} is unused until a consumer connects, and sends no alerts. Its backlog of {backlog:count|message|messages} no longer outlives the retention, so older messages are deleted now."
+  zh: "{name} 已标记为未使用，在有消费者连接之前不会触发告警。堆积的 {backlog:number} 条消息不再延长保留，已超过保留时间的会立即删除。"
 now-in-use:
   en: "{name} is in use, and sends an alert if its messages wait without a consumer."
   zh: "{name} 已标记为使用中，有消息等待而没有消费者时会触发告警。"

@@ -172,6 +172,7 @@ func (g *group) explain(f *Finding, p *pace) {
 	}
 
 	// These add evidence, whatever the cause.
+	g.noteHead(f, p)
 	g.noteThreads(f, asked)
 	g.noteRenewal(f)
 	g.noteInvisible(f, p)
@@ -207,6 +208,22 @@ func (p *pace) queueHeldByKey(f *Finding) *queue {
 	}
 	return nil
 }
+
+// noteHead names the message for which a stalled ordered queue waits. If several queues are stalled, it is the one that has been
+// silent for longest.
+func (g *group) noteHead(f *Finding, p *pace) {
+	if p.stall == 0 || !p.ordered() || p.waiting[0].row.ByKey || p.waiting[0].row.HeadID == "" || f.Code == QueueUnread {
+		return
+	}
+	q := p.waiting[0]
+	if f.Values["offset"] == "" {
+		f.note(BlockingMessage, g.page(queuesTab), "topic", q.Topic, "broker", q.Broker, "queue", q.QueueID, "offset", max(q.row.Offset, 0))
+	}
+	f.note("blocking-id", g.page(queuesTab), MessageID, q.row.HeadID)
+}
+
+// MessageID is the value that holds the ID of the message that blocks an ordered queue.
+const MessageID = "messageId"
 
 // noteThreads adds the thread stacks of the first consumer that has reported any since f started.
 func (g *group) noteThreads(f *Finding, asked []*consumer) {

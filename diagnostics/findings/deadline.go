@@ -82,9 +82,9 @@ func (g *group) judge(f *Finding, p *pace, last *Finding, relapse bool) {
 	}
 
 	switch {
-	case !declared && stalled && heldMessages >= fewMessages:
-		// A stall that holds up several messages is judged by the limit on silence. It must stay critical when its consumers
-		// are dropped or a gap in the data restarts its clock, so a relapse or an overdue backlog also counts.
+	case !declared && stalled && (heldMessages >= fewMessages || p.ordered()):
+		// A stall that holds up several messages or an ordered queue is judged by the limit on silence. It must stay critical when
+		// its consumers are dropped or a gap in the data restarts its clock, so a relapse or an overdue backlog also counts.
 		overdue := late && (last.Severe() || !mayCatchUp)
 		late = stalledFor > maxSilence || relapse || overdue
 		f.note(silenceCode, "", "deadline", maxSilence)
@@ -124,15 +124,22 @@ func (g *group) silenceLimit(d Deadline, p *pace) (limit time.Duration, code str
 	if p.alert == AlertOffline { // allow for a release that stops all consumers before it starts the new ones
 		limit = max(limit, minOffline)
 	}
+	// An ordered message is retried without limit, so a blocked queue cannot wait for a history. One slow message gets more time.
+	isBlocked := p.ordered() && (d.Source == Default || p.stalled < fewMessages && limit < maxBlocked)
+	if isBlocked {
+		limit = maxBlocked
+	}
 	locking := g.awaitsLocks()
 	if locking { // allow for the previous owners' locks to expire
 		limit = max(limit, lockWait)
 	}
 	switch {
-	case d.Source == Default:
-		return limit, "deadline-default"
 	case locking && limit == lockWait:
 		return limit, "silence-for-locks"
+	case isBlocked:
+		return limit, "silence-ordered"
+	case d.Source == Default:
+		return limit, "deadline-default"
 	}
 	return limit, "silence-learned"
 }
@@ -193,7 +200,7 @@ func (g *group) judgeOrderedFailures(f *Finding, p *pace) {
 	failing := f.Cause.Code == "ordered-failing" || f.Cause.Code == "head-failing"
 	neverSucceeded := g.isNew() && g.Acknowledged == 0 && g.expected.DeadlineMillis == 0
 	if failing && neverSucceeded && !g.pops() && p.stall >= minCollapse && p.stalled >= fewMessages {
-		f.Evidence = slices.DeleteFunc(f.Evidence, func(s Statement) bool { return s.Code == "deadline-default" })
+		f.Evidence = slices.DeleteFunc(f.Evidence, func(s Statement) bool { return s.Code == "silence-ordered" })
 		f.note("never-succeeded", g.page(membersTab), "acknowledged", 0).harms(stoppedWork, p.alert)
 	}
 }

@@ -172,7 +172,7 @@ func (g *group) observePace(p *pace) (f *Finding) {
 		f = g.finding(GroupHung, "group-silent", before(g.now, silence)).set("idle", silence.Truncate(time.Second))
 		f.claim("acknowledged", f.SinceMicros, g.now, 0, 0)
 		p.stall, p.stalled, p.alert = silence, unacknowledged(p.waiting), AlertStalled
-	case len(silent) > 0:
+	case len(silent) > 0 && !(queueSilent && p.ordered() && len(p.waiting) == 1): // one blocked queue silences its consumer
 		f = g.finding(ConsumerHung, "consumer-silent", before(g.now, stall), silent...)
 		f.set("idle", stall.Truncate(time.Second), "held", held).note("backlog", g.page(queuesTab))
 		for _, id := range f.Consumers {

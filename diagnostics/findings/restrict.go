@@ -99,7 +99,7 @@ func RestrictValues(values map[string]string, v inspect.Visibility) map[string]s
 		switch key {
 		case "topic", "changeTopic", "blockedTopic", "workTopic":
 			hidden = value != "" && !v.SeesTopic(value)
-		case "tag", "expression":
+		case "tag", "expression", MessageID:
 			hidden = !v.SeesTopic(values["topic"])
 		case "changeFrom", "changeTo":
 			hidden = value != "" && !v.SeesTopic(values["changeTopic"])

@@ -46,6 +46,8 @@ const (
 	// minOffline is that deadline for a group without consumers. It allows for a stop-and-start release, and
 	// still notifies within two minutes.
 	minOffline = 90 * time.Second
+	// maxBlocked is that deadline for an ordered queue whose group has no history, or that holds up only a few messages.
+	maxBlocked = 90 * time.Second
 	// An application has run steadily after twice the length of its last absence, but at least minSteady, which outlasts
 	// a crash loop and a short job. maxSteady outlasts any daily job.
 	minSteady = 100 * time.Second

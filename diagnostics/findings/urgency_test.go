@@ -135,6 +135,27 @@ func TestANewOrderedGroupThatFailsEverything(t *testing.T) {
 	}
 }
 
+// A gRPC push consumer retries an ordered message inside the client, without limit.
+func TestABlockedOrderedQueueNotifiesWithinTwoMinutes(t *testing.T) {
+	for name, start := range map[string]func(*testing.T) *world{"new": newWorld, "with a history": healthy} {
+		w := start(t)
+		w.unchecked, w.takes = true, always(forever)
+		w.state = func(g *inspect.Group) {
+			g.ConsumeType = "CONSUME_PASSIVELY"
+			for i := range g.Members {
+				g.Members[i].Protocol = "grpc"
+			}
+			for i := range g.Queues {
+				q := &g.Queues[i]
+				q.Head = &inspect.Head{Offset: q.Committed, Client: q.Client, UniqKey: "POISON"}
+			}
+		}
+		if f := w.run(110 * time.Second)[KindPace]; f.Severity != Critical || f.Values[MessageID] != "POISON" || !f.notes(BlockingMessage) {
+			t.Errorf("%s: %+v", name, f)
+		}
+	}
+}
+
 func TestLoadIsNotBlamedForFailures(t *testing.T) {
 	for fails, want := range map[bool]string{false: "more-load", true: ""} {
 		w := healthy(t)

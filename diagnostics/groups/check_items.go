@@ -87,16 +87,23 @@ func (c *checker) checkOrderedHeads() {
 		return e.Code == findings.BlockingMessage ||
 			e.Code == findings.BlockingKey && (f.Code == findings.QueueStuck || f.Cause.Confidence == findings.Confirmed)
 	})
-	switch {
-	case !blocked:
+	if !blocked {
 		c.addDiagnosed(ItemHead, 0, onQueues, newSentence("check-no-head"))
-	case !c.snap.isProblem(f):
-		c.add(ItemHead, Unknown, 0, onQueues, quote(findingTitle, f), quote(findingNext, f))
-	default:
-		others, _ := strconv.ParseInt(f.Values["stuck"], 10, 64)
-		c.add(ItemHead, Problem, 1+others, onQueues, quote(findingTitle, f), quote(findingNext, f), f.Values["consumer"])
-		c.linkFinding(f)
+		return
 	}
+	found, next := quote(findingTitle, f), quote(findingNext, f)
+	if v := f.Values; v[findings.MessageID] != "" {
+		found = newSentence("check-blocked-by", findings.MessageID, v[findings.MessageID], "offset", v["offset"], "queue", v["queue"], "topic", v["topic"],
+			"broker", v["broker"])
+		next = newSentence("next-head")
+	}
+	if !c.snap.isProblem(f) {
+		c.add(ItemHead, Unknown, 0, onQueues, found, next)
+		return
+	}
+	others, _ := strconv.ParseInt(f.Values["stuck"], 10, 64)
+	c.add(ItemHead, Problem, 1+others, onQueues, found, next, f.Values["consumer"])
+	c.linkFinding(f)
 }
 
 // needsTrail changes the last item from fine to unknown if the trail could not be read.

@@ -266,6 +266,7 @@ type Queue struct {
 	ByKey        bool   `json:",omitzero"` // only those of its message group do
 	Overtaken    int64  `json:",omitzero"` // waiting messages that those of other message groups have passed
 	Attempts     int32  `json:",omitzero"` // how often the first message of an ordered queue was popped
+	HeadID       string `json:",omitzero"` // the ID of that message, if it has waited for a while
 	// Blocked is the reason why the broker delivers nothing: a value of inspect.GroupQueue.Blocked or Stranded.
 	Blocked string `json:",omitzero"`
 }

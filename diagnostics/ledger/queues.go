@@ -171,6 +171,10 @@ func (q *queue) observe(row *inspect.GroupQueue, state *inspect.Group, endMicros
 	if q.Ordered {
 		q.Offset, q.Attempts, q.Consumer = row.Head.Offset, row.Head.Times, clip(row.Head.Client)
 	}
+	q.HeadID = ""
+	if q.Ordered && endMicros-1000*row.Head.Since > Step.Microseconds() {
+		q.HeadID = clip(row.Head.UniqKey)
+	}
 	q.OldestMicros = row.OldestWaiting * 1000
 	if _, retrying := q.returned[q.Offset]; retrying && !q.Ordered {
 		q.OldestMicros = 0

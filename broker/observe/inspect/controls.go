@@ -133,5 +133,7 @@ type Unblock struct {
 	Popped bool `json:"popped"`
 	// Number of later messages that the consumer has already received, and will receive again unless it acknowledges them.
 	Again int64 `json:"messagesAgain"`
-	Done  bool  `json:"done"` // whether the message was dead-lettered; false in a preview
+	// Whether the group retries without limit, so that a gRPC push consumer goes on with the message until it is restarted.
+	RetriesWithoutLimit bool `json:"retriesWithoutLimit,omitempty"`
+	Done                bool `json:"done"` // whether the message was dead-lettered; false in a preview
 }

@@ -26,7 +26,8 @@ var Groups = &Table[group]{
 	Settings: []Setting[group]{{
 		Name: "ordered", Columns: "consumemessageorderly 顺序消费 是否顺序消费",
 		Usage: "deliver the messages of each message group to RocketMQ 5 consumers in order; a FIFO topic turns it on unless it is set to false",
-		Value: boolean(func(g *group) bool { return g.ConsumeMessageOrderly }, setOrdered),
+		Value: ordered(),
+		Unset: func(g *group) bool { return !g.ConsumeMessageOrderly && g.Attributes[catalog.StaysUnordered] == "" },
 	}, {
 		// It follows ordered, because that decides its default.
 		Name: "maxRetries", Columns: "retries retrymaxtimes 重试次数 最大重试次数",
@@ -82,6 +83,20 @@ var Groups = &Table[group]{
 	others: []Attribute{between(lite.ClientEvents, 10, math.MaxInt64), oneOf(catalog.StaysUnordered, "true"),
 		oneOf(catalog.LimitsRetries, "true")},
 	attributes: func(g *group) *map[string]string { return &g.Attributes },
+}
+
+// ordered returns a boolean whose default, "", is off until the group consumes a FIFO topic.
+func ordered() Value[group] {
+	v := boolean(func(g *group) bool { return g.ConsumeMessageOrderly }, setOrdered)
+	choose := v.set
+	v.set = func(g *group, text string) error {
+		err := choose(g, cmp.Or(text, "false"))
+		if text == "" {
+			delete(g.Attributes, catalog.StaysUnordered)
+		}
+		return err
+	}
+	return v
 }
 
 func setOrdered(g *group, on bool) {

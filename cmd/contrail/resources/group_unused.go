@@ -59,7 +59,7 @@ func markUnusedCommand() *cobra.Command {
 	var undo bool
 	c := &cobra.Command{
 		Use: "mark-unused GROUP…", Args: cli.ArgsFromUse, Short: "Put consumer groups that have stopped for good with the unused ones",
-		Long:    "Put consumer groups with the unused ones, which ends their problems and alerts. Their offsets and messages are kept. A group is in use again as soon as a consumer connects.",
+		Long:    "Put consumer groups with the unused ones, which ends their problems and alerts. Their offsets are kept, but their backlogs no longer outlive the retention, so older messages are deleted. A group is in use again as soon as a consumer connects.",
 		Example: "  contrail group mark-unused old-billing\n  contrail group mark-unused new-billing --undo",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range args {

@@ -27,7 +27,8 @@ export const lists = {
     listText:
       'These groups have no findings and no alerts. To remove some with their offsets, select them and choose Delete.',
     mark: 'Mark as unused',
-    marked: (group: string) => `${group} is unused until a consumer connects`,
+    marked: (group: string) =>
+      `${group} is unused until a consumer connects, and its backlog expires with the retention`,
     expect: 'Expect consumers',
     expected: (group: string) => `${group} is watched again`,
   },

@@ -26,7 +26,7 @@ export const lists: typeof en = {
     },
     listText: '这些消费组不会产生诊断结果和告警。如需连同消费位点一起移除，勾选后点击“删除”。',
     mark: '标记为未使用',
-    marked: (group) => `${group} 已标记为未使用，直到有消费者连接`,
+    marked: (group) => `${group} 已标记为未使用，直到有消费者连接；其堆积按保留时间过期`,
     expect: '应当有消费者',
     expected: (group) => `已恢复对 ${group} 的监控`,
   },
