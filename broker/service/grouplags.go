@@ -105,7 +105,7 @@ func (s *Inspect) dead(group string, now time.Time) inspect.Dead {
 	for _, q := range t.Queues() { // there is only one; see deadQueues
 		first, end, _ := q.Bounds()
 		d.Total, d.Kept = d.Total+end, d.Kept+end-first
-		handled := s.store.Shard.Handled(q) // nobody misses those
+		handled := s.store.Shard.Handled(q) // their expiry needs no alert
 		d.DeletesAt = s.deadLetters.deletesAt(q, handled.Next(first), now)
 		recent := storedSince(q, now.Add(-inspect.DeadRecent))
 		d.Recent += recent

@@ -13,7 +13,7 @@ import (
 )
 
 // This file handles groups without a committed offset; see shard.Shard.GroupStart. A remoting consumer that gets no offset chooses one
-// by its consumeFromWhere, for example the end of the queue. Only a push consumer's heartbeat says reliably what it would choose. For
+// by its consumeFromWhere, for example the end of the queue. Only a push consumer's heartbeat reliably reports that choice. For
 // the others, the first pull shows it.
 //
 // A consumer commits its starting offset only after it has consumed something or a long poll has ended, so the broker stores it.

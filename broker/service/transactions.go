@@ -270,7 +270,7 @@ func (s *Transactions) List(q inspect.TransactionQuery) inspect.TransactionList 
 	return list
 }
 
-// describe returns what the message of an open or discarded transaction shows.
+// describe returns the details of an open or discarded transaction that are stored in its message.
 func (s *Transactions) describe(v message.View) inspect.Transaction {
 	run := v.Properties()
 	return inspect.Transaction{

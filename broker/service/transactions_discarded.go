@@ -129,7 +129,7 @@ func (s *Transactions) decideLate(w txn.EndRequest, e *EndTxn, done func(*core.E
 			return true
 		}
 	}
-	var producer *core.Client // a copy, because the connection goes on using the original
+	var producer *core.Client // a copy, because the connection continues to use the original
 	if e.Client != nil {
 		producer = core.NewClient(e.Client.Addr, e.Client.Protocol)
 		producer.SetIdentity(e.Client.Identity())
@@ -147,7 +147,7 @@ func (s *Transactions) decideLate(w txn.EndRequest, e *EndTxn, done func(*core.E
 	return true
 }
 
-// listDiscarded returns the oldest discarded transactions that nobody has handled.
+// listDiscarded returns the oldest unhandled discarded transactions.
 func (s *Transactions) listDiscarded(group string, limit int) (all []inspect.Transaction, incomplete bool) {
 	all = []inspect.Transaction{}
 	q := s.discardQueue()

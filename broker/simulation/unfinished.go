@@ -19,7 +19,7 @@ import (
 // retries and dead letters, of which an operator marks some. The model checks that a log entry deletes such work only for its age or
 // while a majority lacks disk space. The model in deletions.go checks that every replica has the rest.
 //
-// New groups appear too, and start later in a topic that nobody else reads.
+// New groups appear too, and start later in a topic that has no other readers.
 
 const (
 	slowGroup, unusedGroup = "slow", "unused"

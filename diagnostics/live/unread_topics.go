@@ -25,7 +25,7 @@ func (m *MissingTopics) findUnread(now time.Time) (found []findings.Finding) {
 	candidates := slices.Concat(groups.ReadAutomaticTopics.FromAll(m.Groups, groups.Args{})...)
 	slices.Sort(candidates)
 	candidates = slices.Compact(candidates)
-	names := sync.OnceValue(func() []string { // a name that nobody reads is no likely correction
+	names := sync.OnceValue(func() []string { // another unread topic is not a likely correction
 		return slices.DeleteFunc(m.topicNames(), func(name string) bool { _, is := slices.BinarySearch(candidates, name); return is })
 	})
 	var unread []findings.Unread

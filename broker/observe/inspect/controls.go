@@ -133,7 +133,7 @@ type Unblock struct {
 	Popped bool `json:"popped"`
 	// Number of later messages that the consumer has already received, and will receive again unless it acknowledges them.
 	Again int64 `json:"messagesAgain"`
-	// Whether the group retries without limit, so that a gRPC push consumer goes on with the message until it is restarted.
+	// Whether the group retries without limit, so that a gRPC push consumer keeps retrying the message until it is restarted.
 	RetriesWithoutLimit bool `json:"retriesWithoutLimit,omitempty"`
 	Done                bool `json:"done"` // whether the message was dead-lettered; false in a preview
 }

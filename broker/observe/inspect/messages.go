@@ -66,7 +66,7 @@ type TransactionQuery struct {
 	Limit     int
 }
 
-// What an operator can do with a transaction.
+// An operator's decisions on a transaction.
 const (
 	DecideCommit   = "commit"
 	DecideRollback = "rollback"

@@ -9,7 +9,7 @@ const PreviewOrder = "previewOrder"
 // for OrderRisks, or was forced.
 const KeysMayMove = "_ctrlKeysMayMove"
 
-// An OrderRisk says that an ordered consumer could notice if a topic's keys moved to other queues, because of the messages in one
+// An OrderRisk reports that an ordered consumer could notice if a topic's keys moved to other queues, because of the messages in one
 // broker group.
 type OrderRisk struct {
 	Topic string `json:"topic"`
@@ -25,7 +25,7 @@ func OrderedBacklog(risks []OrderRisk) (n int64) {
 	return n
 }
 
-// DescribeOrderRisks says why a change that moves keys is rejected, and what to do. The risks are those of one topic.
+// DescribeOrderRisks returns the reason for rejecting a change that moves keys, with the next step. The risks are those of one topic.
 func DescribeOrderRisks(risks []OrderRisk) string {
 	when := "producers are sending to ordered consumers"
 	if n := OrderedBacklog(risks); n > 0 {

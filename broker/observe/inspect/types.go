@@ -211,7 +211,7 @@ type Group struct {
 	MessagesOut int64        `json:"messagesOutTotal"` // messages delivered since the process started
 	// Number of retries before a message is dead-lettered.
 	RetryMaxTimes int32 `json:"retryMaxTimes"`
-	// Whether the group is ordered and has no limit of its own, so that retryMaxTimes applies only to resent dead letters.
+	// Whether the group is ordered and has no retry limit, so that retryMaxTimes applies only to resent dead letters.
 	RetriesWithoutLimit bool `json:"retriesWithoutLimit,omitempty"`
 	ConsumeEnable       bool `json:"consumeEnable"` // whether the group is allowed to consume
 	// Whether the group also reads topics that the user may not see. They count toward its totals, but their queues and

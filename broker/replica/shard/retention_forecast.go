@@ -10,7 +10,7 @@ import (
 )
 
 // DeletesAt estimates when retention will delete a message that a topic stored at the given time. Both times are in Unix milliseconds.
-// unfinished says whether the message is unfinished work, and the estimate then assumes that the disk has space for it.
+// unfinished is true if the message is unfinished work, and the estimate then assumes that the disk has space for it.
 // It returns 0 if there is no estimate yet. It is safe for concurrent use.
 func (s *Shard) DeletesAt(topic string, stored int64, unfinished bool, now time.Time) int64 {
 	at := s.finishedDeletesAt(topic, stored, now)

@@ -12,11 +12,11 @@ import (
 	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
-// Unfinished work outlives the log's retention (ADR 47). It is the backlog of a consumer group that is in use, and the dead letters and
-// discarded transactions that nobody has handled. The leader just leaves those messages out of its deletions, so every replica's keeper
+// Unfinished work outlives the log's retention (ADR 47). It is the backlog of a consumer group that is in use, and unhandled dead letters
+// and discarded transactions. The leader leaves those messages out of its deletions, so every replica's keeper
 // copies them before it frees their segment. The replicas vote on when to let them go: by their age, and by the free disk space.
 
-// Work answers the questions about unfinished work that the shard's state cannot. Its methods may read from the disk, and are called
+// Work provides the facts about unfinished work that the shard's state lacks. Its methods may read from the disk, and are called
 // from any goroutine.
 type Work interface {
 	// Wants reports whether a consumer group is in use, and still reads a topic.
@@ -43,7 +43,7 @@ func (s *voter) addUnfinished(v *vote, r Retention, log int64, now time.Time) {
 	v.Released = v.Overdue
 
 	// Unfinished work may take as much space as stays free, so it shrinks while the disk fills, and long before sends are rejected.
-	// Under a size limit it gets only what the other messages leave, or else a little for the dead letters.
+	// Under a size limit it gets only the space that other messages do not use, but at least a little for dead letters.
 	held, free, allowed := s.kept.unfinishedBytes(), s.disk.spare()-2*s.segmentBytes(), int64(everything)
 	if r.Bytes > 0 && s.opts.Offloader == nil {
 		others := s.kept.limitedBytes() - held

@@ -66,7 +66,7 @@ type kind[C any] struct {
 	protect func(step *Step, given Values) ([]string, error)
 	// review checks the settings for one broker group, and adds warnings to step. old is nil if they are new there.
 	review func(step *Step, given Values, brokerGroup string, old, next *C) error
-	// note, if set, records in next what the user has stated although it is the default, and reports whether that changes next.
+	// note, if set, records in next the settings that the user has stated although they are defaults, and reports whether that changes next.
 	note func(next *C, stated Values) bool
 	// guard decides whether the whole step needs force. fromFile is false for a change that a user makes to a single name.
 	guard func(step *Step, fromFile bool) error

@@ -104,8 +104,8 @@ func setOrdered(g *group, on bool) {
 	attribute(catalog.StaysUnordered, "true")(g, !on)
 }
 
-// NoteChoices records that a user has asked for an unordered group or for the usual number of retries, which Groups.With cannot tell
-// from the defaults. It reports whether that changes g, which must be a result of With.
+// NoteChoices records that a user has asked for an unordered group or for the usual number of retries, which Groups.With cannot
+// distinguish from the defaults. It reports whether that changes g, which must be a result of With.
 func NoteChoices(g *group, stated Values) (changed bool) {
 	if stated["ordered"] == "false" && g.Attributes[catalog.StaysUnordered] == "" {
 		setOrdered(g, false)

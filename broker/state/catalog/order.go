@@ -2,7 +2,7 @@ package catalog
 
 import "math"
 
-// Attributes of a group that record a choice which its other settings cannot tell from a default.
+// Attributes of a group that record an explicit choice of a default value.
 const (
 	// StaysUnordered keeps a group from becoming ordered when it consumes a FIFO topic.
 	StaysUnordered = "contrail.unordered"

@@ -17,7 +17,7 @@ import (
 type Entry struct {
 	Topic
 	CreatedPos int64 `json:"createdPos"`
-	// BySend reports that a send created the topic in this broker group, and nobody has changed it since. It is only a hint.
+	// BySend reports that a send created the topic in this broker group, and that it has not been changed since. It is only a hint.
 	BySend bool `json:"bySend,omitempty"`
 }
 

@@ -118,7 +118,7 @@ func (t *Table) Next(s Settings, h *Half) (at int64, discard bool) {
 const recordedMisses = 16
 
 // Postpone makes Due return a half message again at the given time, because no producer received its check. It reports whether
-// that is worth a record, which it is less and less often as an outage goes on.
+// that is worth a record, which becomes rarer the longer an outage lasts.
 func (t *Table) Postpone(offset, until int64) (isNews bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

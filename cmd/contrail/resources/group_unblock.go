@@ -60,7 +60,7 @@ func printUnblock(w io.Writer, group string, u *api.QueueUnblocked) {
 	case !u.Popped:
 		terminal.WriteRow(w, "the consumer drops the queue and takes it up again within about 30 s; restart it if its handler is hung")
 	case u.RetriesWithoutLimit:
-		terminal.WriteRow(w, "the queue continues at once; if "+u.Client+" is a push consumer, restart it afterward, because it goes on retrying from its memory")
+		terminal.WriteRow(w, "the queue continues at once; if "+u.Client+" is a push consumer, restart it afterward, because it keeps retrying the message from memory")
 	case u.Again > 0:
 		terminal.WriteRow(w, fmt.Sprintf("the consumer also holds %s; the queue moves once they are acknowledged or their lease expires",
 			format.Plural(u.Again, "later message")))
