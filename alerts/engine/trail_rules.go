@@ -174,7 +174,8 @@ func (t *trailCounter) count(ctx context.Context, r *policy.Compiled, lane chan 
 
 // countMessages sets c to the number of messages that r selects.
 func (t *trailCounter) countMessages(ctx context.Context, r *policy.Compiled, c *trailCount) error {
-	m, err := t.trail.Search(ctx, TrailQuery(&r.Rule, c.at.Add(-r.Span), c.at))
+	query := TrailQuery(&r.Rule, c.at.Add(-r.Span), c.at)
+	m, err := t.trail.Search(ctx, query)
 	if err != nil || m.Answer == trail.Failed {
 		return cmp.Or(err, errors.New(m.Reason))
 	}
@@ -185,6 +186,10 @@ func (t *trailCounter) countMessages(ctx context.Context, r *policy.Compiled, c 
 	}
 	for _, b := range m.Histogram {
 		c.value += float64(b.Count)
+	}
+	// The list and the histogram are separate queries, so the first match can arrive between them. An alert keeps its first examples.
+	if c.value > 0 && len(m.Messages) == 0 {
+		m, _ = t.trail.Search(ctx, query) // the count holds without examples
 	}
 	c.examples = examplesOf(m.Messages)
 	return nil

@@ -216,6 +216,7 @@ func (f *teamFixture) checkRejectedChanges() {
 		`/definitions/delete {"topics":["shared"],"force":true}`:                                     "needs Delete",
 		`/groups/alpha-idle/offsets/clone {"from":"alpha-mixed"}`:                                    "that you may not see",
 		`/dead-letters/alpha-mixed/resend {"letters":[{"broker":"broker-a","offset":0}]}`:            "no such dead letter",
+		`/dead-letters/alpha-mixed/mark {"broker":"broker-a","offsets":[0]}`:                         "no such dead letter",
 		`/dead-letters/alpha-mixed/resend-changed {"broker":"broker-a","offset":0,"body":"x"}`:       "no such dead letter",
 		`/clients/running {"consumerGroup":"alpha-mixed","clientId":"alpha-mixer"}`:                  "alpha-orders",
 		`/groups/alpha-mixed/checks {}`:                                                              "alpha-orders",

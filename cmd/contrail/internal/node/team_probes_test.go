@@ -215,6 +215,7 @@ var teamProbes = []probe{
 	{"resendDeadLetters", letters + `/resend {"letters":[{"broker":"broker-a","offset":0}]}`, `"resent"`},
 	{"resendChangedLetter", letters + `/resend-changed {"broker":"broker-a","offset":0,"again":true,"body":"mine"}`,
 		`"resent"`},
+	{"markDeadLetters", letters + `/mark {"broker":"broker-a","offsets":[0]}`, "broker-a"},
 	{"planReset", billing + `/offsets/plan {"to":"earliest"}`, "$team-orders"},
 	{"planReset", `/groups/alpha-mixed/offsets/plan {"to":"earliest","topic":"$team-orders"}`, "broker-a"},
 	{"resetOffsets", `/groups/$team-idle/offsets/reset {"queues":[{"brokerGroup":"broker-a","topic":"shared","queueId":0,
