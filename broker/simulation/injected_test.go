@@ -93,7 +93,7 @@ var injections = []injection{
 	{"unfinished work deleted with its segment", 5, focused(FocusUnfinished, bug(inject.DropLongLived))},
 	{"unfinished work released by the leader's clock", 30, focused(FocusUnfinished, bug(inject.LeaderDecidesAlone))},
 	{"a new group starts at the end", 5, focused(FocusUnfinished, bug(inject.StartAtEnd))},
-	{"a check counts although no producer receives it", 5, focused(FocusTxns, bug(inject.CountMissedCheck))},
+	{"a check counts although no producer receives it", 30, focused(FocusTxns, bug(inject.CountMissedCheck))},
 	{"a discarded transaction is reopened twice", 30, focused(FocusTxns, bugFor(inject.DropCommands, entry.KindSetting))},
 	{"file left out of a merge", 10, focused(FocusKeep, bug(inject.DropMergedFile))},
 	{"expired messages return after a restart", 5, focused(FocusKeep, bug(inject.ForgetExpiry))},

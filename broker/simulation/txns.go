@@ -285,7 +285,7 @@ func (t *txns) runBackground(m *member) {
 		h := &give[i]
 		t.end(m, *txnSettings.DiscardRequest(h), nil)
 	}
-	if t.chance(1) {
+	if t.chance(3) {
 		t.returnAt = t.w.now + t.between(second, 4*second)
 	}
 	for i := range check {
