@@ -38,7 +38,8 @@ func TestExpandUnderLoad(t *testing.T) {
 		func(s *inspect.Cluster) bool { return harness.Settled(s, "broker-d", 3) })
 }
 
-// expand applies the changes. Each is requested twice, as an operator does after a timeout.
+// expand applies the changes. Each is requested twice, as an operator does after a timeout. The load is ordered by
+// queue and not by key, so the changes of its topic are forced.
 func expand(t *testing.T, c *harness.Cluster) {
 	t.Helper()
 	twice := func(args ...string) {
@@ -49,10 +50,10 @@ func expand(t *testing.T, c *harness.Cluster) {
 	twice("cluster", "add-group", "broker-d", "--nodes", "1,2,3")
 	c.Nodes[0].AwaitStatus("broker-d to be led by all its members",
 		func(s *inspect.Cluster) bool { return harness.Settled(s, "broker-d", 3) })
-	twice("topic", "update", "t-chaos", "--write-queues", "8", "--read-queues", "8", "--groups", "broker-d")
-	twice("topic", "add-queues", "t-chaos", "--to", "16", "--groups", "broker-a")
+	twice("topic", "update", "t-chaos", "--write-queues", "8", "--read-queues", "8", "--groups", "broker-d", "--force")
+	twice("topic", "add-queues", "t-chaos", "--to", "16", "--groups", "broker-a", "--force")
 	for range 2 {
-		post(t, c, "/topics/t-chaos/queues", `{"readQueues":12,"writeQueues":12,"brokerGroups":["broker-b"]}`)
+		post(t, c, "/topics/t-chaos/queues", `{"readQueues":12,"writeQueues":12,"brokerGroups":["broker-b"],"force":true}`)
 	}
 	// A change of a topic reads it from every broker group, so it must not come while the new group elects its first leader.
 	for range 2 {
@@ -60,7 +61,7 @@ func expand(t *testing.T, c *harness.Cluster) {
 	}
 	c.Nodes[0].AwaitStatus("broker-e to be led by all its members",
 		func(s *inspect.Cluster) bool { return harness.Settled(s, "broker-e", 3) })
-	post(t, c, "/topics/t-chaos/queues", `{"readQueues":4,"writeQueues":4,"brokerGroups":["broker-e"]}`)
+	post(t, c, "/topics/t-chaos/queues", `{"readQueues":4,"writeQueues":4,"brokerGroups":["broker-e"],"force":true}`)
 	post(t, c, "/cluster/groups/broker-e/leader", `{"member":3}`)
 	c.Nodes[0].AwaitStatus("broker-e to be led by node 3",
 		func(s *inspect.Cluster) bool { return leads(s, 3, "broker-e") })

@@ -33,7 +33,7 @@ func TestShrinkUnderLoad(t *testing.T) {
 
 	retired := []string{"broker-c", "broker-e"}
 	for _, group := range retired {
-		first.Contrail("cluster", "retire-group", group)
+		first.Contrail("cluster", "retire-group", group, "--force") // the load is ordered by queue and not by key
 	}
 	for _, group := range retired {
 		// The clients' routes and the quiet period together take longer than testenv.Await waits.
