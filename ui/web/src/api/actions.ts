@@ -100,7 +100,7 @@ export const resetOffsets = (group: string, queues: QueueReset[]) =>
 export const cloneOffsets = (group: string, body: { from: string; topic?: string; force?: boolean }) =>
   post<{ brokerGroups: string[] }>(offsetsPath(group, 'clone'), body)
 
-export function useTransactions(request: { producerGroup?: string; topic?: string; key?: string; discarded?: 'true' }) {
+export function useTransactions(request: { producerGroup?: string; topic?: string; key?: string; discarded?: '1' }) {
   return useQuery({
     queryKey: ['transactions', request],
     placeholderData: keepPreviousData,
