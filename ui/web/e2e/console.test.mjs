@@ -96,6 +96,14 @@ describe('console', () => {
 
   it('an application can be renamed, found by its new name, and restored', () =>
     withPage({}, async (page) => {
+      // The node answers a change only after the time of the page's next poll, which must not ask for the old name.
+      await page.route('**/api/v1/applications', async (route) => {
+        if (route.request().method() !== 'POST') return route.fallback()
+        const response = await route.fetch()
+        await page.clock.runFor(3000)
+        await route.fulfill({ response })
+      })
+      await page.clock.install()
       await page.goto(base + '/applications/reporting')
       await act(page, 'rename')
       await page.locator('[data-test=name]').fill('statistics')
@@ -107,6 +115,7 @@ describe('console', () => {
       await page.waitForURL('**/applications/statistics')
       await act(page, 'delete')
       await page.locator('[data-test=confirm]').click()
+      await page.waitForURL('**/applications')
       await page.getByRole('link', { name: 'reporting', exact: true }).waitFor()
     }))
 

@@ -1,6 +1,13 @@
 // API calls that change broker state, and the queries for the lists they act on.
-import { keepPreviousData, queryOptions, useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query'
-import { usePollInterval } from '../app/live'
+import {
+  keepPreviousData,
+  queryOptions,
+  useInfiniteQuery,
+  useMutation,
+  useQuery,
+  useQueryClient,
+} from '@tanstack/react-query'
+import { removalKey, usePollInterval } from '../app/live'
 import { get, post, type Params } from './client'
 import type {
   Actions,
@@ -36,6 +43,20 @@ export const useActions = () => useQuery(actionsQuery)
 export function useRefetchAll() {
   const client = useQueryClient()
   return () => void client.invalidateQueries({ predicate: (q) => q.queryKey[0] !== 'body' })
+}
+
+/**
+ * Returns a mutation that deletes or renames what the page shows, and then leaves the page. Until then the page asks for
+ * nothing, because it would show "not found" in place of the dialog.
+ */
+export function useRemoval(removeAndLeave: () => Promise<void>) {
+  const client = useQueryClient()
+  return useMutation({
+    mutationKey: removalKey,
+    onMutate: () => client.cancelQueries(),
+    mutationFn: removeAndLeave,
+    onSettled: useRefetchAll(),
+  })
 }
 
 export type DeadLetterFilter = {

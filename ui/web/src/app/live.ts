@@ -1,5 +1,6 @@
 // Live updates, from one server-sent event stream shared by the whole app. Pausing closes the
 // stream and stops all polling.
+import { useIsMutating } from '@tanstack/react-query'
 import { useCallback, useSyncExternalStore } from 'react'
 import { path } from '../api/client'
 import type { Point, Tick, TrailStatus } from '../api/types'
@@ -105,7 +106,11 @@ export function useNow(interval = 1000): number {
   })
 }
 
-/** Returns a refetch interval for a query, or false while live updates are paused. */
+/** The key of the mutations that delete or rename what the page shows. */
+export const removalKey = ['removal']
+
+/** Returns a refetch interval for a query, or false while live updates are paused or the page's subject is being removed. */
 export function usePollInterval(ms: number): number | false {
-  return useLiveStatus() === 'paused' ? false : ms
+  const isRemoving = useIsMutating({ mutationKey: removalKey }) > 0
+  return useLiveStatus() === 'paused' || isRemoving ? false : ms
 }

@@ -1,8 +1,7 @@
 // The dialog that renames, merges, splits or deletes an application.
-import { useMutation } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useState, type ReactNode } from 'react'
-import { useRefetchAll } from '../../api/actions'
+import { useRemoval } from '../../api/actions'
 import { changeApplications, type Application, type ApplicationChange } from '../../api/applications'
 import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
 import { NameField } from '../../components/name-field'
@@ -18,7 +17,6 @@ export function ChangeDialog({ action, of: a, close }: { action: Correction; of:
   const t = useT()
   const w = t.applications
   const navigate = useNavigate()
-  const refetchAll = useRefetchAll()
   const [typed, setTyped] = useState(action === 'rename' ? a.name : '')
   const [moved, setMoved] = useState<Moved>({ groups: [], producerGroups: [] })
   const name = typed.trim()
@@ -27,15 +25,12 @@ export function ChangeDialog({ action, of: a, close }: { action: Correction; of:
     names: [a.name],
     ...(action === 'split' ? { declarations: [{ name, ...moved }] } : action !== 'delete' && { to: name }),
   }
-  const change = useMutation({
-    mutationFn: () => changeApplications(request),
-    onSuccess: async () => {
-      close()
-      await (action === 'delete'
-        ? navigate({ to: '/applications' })
-        : navigate({ to: '/applications/$application', params: { application: name } as never }))
-      refetchAll()
-    },
+  const change = useRemoval(async () => {
+    await changeApplications(request)
+    close()
+    await (action === 'delete'
+      ? navigate({ to: '/applications' })
+      : navigate({ to: '/applications/$application', params: { application: name } as never }))
   })
   const forgets = action === 'delete' && a.inferred
   const label = forgets ? w.forget : w.actions[action]

@@ -37,7 +37,7 @@ export function DetailActions({ kind, name, children }: { kind: Kind; name: stri
           title={w.deleteOne(name)}
           batch={deleteBatch(kind, [name])}
           close={close}
-          onDone={() => void navigate({ to: kind === 'topic' ? '/topics' : '/groups' })}
+          onDone={() => navigate({ to: kind === 'topic' ? '/topics' : '/groups' })}
         />
       )}
     </>

@@ -1,6 +1,6 @@
 // The dialog that previews a batch of changes to topics and consumer groups, and then makes them.
 import { useState, type ReactNode } from 'react'
-import { useRefetchAll } from '../../api/actions'
+import { useRefetchAll, useRemoval } from '../../api/actions'
 import { remainder, runBatch, usePreview, type Batch, type ResourceChanges } from '../../api/definitions'
 import { showToast } from '../../app/toast'
 import { ActionButton, ConfirmName, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
@@ -17,7 +17,7 @@ type Props = {
   children?: ReactNode // notes above the preview
   back?: () => void
   close: () => void
-  onDone?: () => void
+  onDone?: () => void | Promise<void>
 }
 
 export function ReviewDialog(p: Props) {
@@ -48,13 +48,14 @@ export function ReviewDialog(p: Props) {
       } else {
         showToast(deleting ? w.deleted(count(changes.length)) : w.applied(count(changes.length)))
         p.close()
-        p.onDone?.()
+        await p.onDone?.()
       }
     } catch (error) {
       setState({ error })
     }
     refetchAll()
   }
+  const removal = useRemoval(run)
   const retry = (result: ResourceChanges) => {
     setBatch({ batch: remainder(batch, result), attempt: attempt + 1 })
     setState({})
@@ -75,7 +76,7 @@ export function ReviewDialog(p: Props) {
           danger={deleting || needsForce}
           test="confirm"
           disabled={!valid || state.busy || (needsForce && !force) || (deleting && typed.trim() !== confirmation)}
-          onClick={() => void run()}
+          onClick={() => (deleting ? removal.mutate() : void run())}
         >
           {state.busy ? t.actions.working : deleting ? w.delete : w.apply}
         </ActionButton>

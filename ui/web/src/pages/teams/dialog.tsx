@@ -1,8 +1,7 @@
 // The dialogs that create, edit and delete a team.
-import { useMutation } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useState, type ReactNode } from 'react'
-import { useRefetchAll } from '../../api/actions'
+import { useRefetchAll, useRemoval } from '../../api/actions'
 import { useAlerting } from '../../api/alerting'
 import { ApiError } from '../../api/client'
 import { setTeam, teamPath, type Team, type TeamRequest } from '../../api/teams'
@@ -125,12 +124,10 @@ export function TeamDialog({ existing: current, close, onSaved }: Props): ReactN
 export function DeleteTeamDialog({ name, close }: { name: string; close: () => void }): ReactNode {
   const t = useT()
   const navigate = useNavigate()
-  const refetchAll = useRefetchAll()
   const [typed, setTyped] = useState('')
-  const deletion = useMutation({
-    mutationFn: () => setTeam(name, { delete: true }),
-    onSuccess: () => navigate({ to: '/teams' }),
-    onSettled: refetchAll,
+  const deletion = useRemoval(async () => {
+    await setTeam(name, { delete: true })
+    await navigate({ to: '/teams' })
   })
   const actions = (
     <>
