@@ -18,7 +18,7 @@ func (r Rules) SetUsers(users []User) (Rules, error) {
 		seen[u.Name] = true
 		i, exists := r.find(u.Name)
 		if exists {
-			u.Secret = r.Users[i].Secret
+			u.Secret, u.Epoch = r.Users[i].Secret, r.Users[i].Epoch
 		}
 		u, err := u.normalize()
 		switch {
@@ -57,7 +57,7 @@ func (r Rules) SetUsers(users []User) (Rules, error) {
 
 // normalize validates u, and returns it as creating it and adding its policies would store it.
 func (u User) normalize() (User, error) {
-	alone, err := Rules{}.PutUser(User{Name: u.Name, Secret: u.Secret, Disabled: u.Disabled, Teams: u.Teams})
+	alone, err := Rules{}.PutUser(User{Name: u.Name, Secret: u.Secret, Epoch: u.Epoch, Disabled: u.Disabled, Teams: u.Teams})
 	if err != nil {
 		return u, err
 	}

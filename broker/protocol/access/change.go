@@ -2,6 +2,7 @@ package access
 
 import (
 	"crypto/subtle"
+	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
@@ -94,6 +95,7 @@ func (c *Change) applyTo(u User, s *Sealer) User {
 	}
 	if c.Secret != nil && !s.same(c.User, c.Secret, u.Secret) {
 		u.Secret = slices.Clone(c.Secret)
+		u.Epoch = hex.EncodeToString(derive(c.Secret, "epoch")[:8]) // each encryption has a random nonce
 	}
 	return u
 }

@@ -350,7 +350,9 @@ func (g *Guard) Account(name string) (*Account, bool) {
 }
 
 // Fingerprint returns a value that changes when the account's secret does, without revealing the secret.
-func (a *Account) Fingerprint() string { return hex.EncodeToString(derive(a.secret, "mark")[:8]) }
+func (a *Account) Fingerprint() string {
+	return hex.EncodeToString(derive(a.secret, "mark"+a.epoch)[:8])
+}
 
 // IsNode reports whether a is the account that the cluster's nodes use.
 func (a *Account) IsNode() bool { return a != nil && a.Name == Node }

@@ -53,3 +53,42 @@ func TestReencryptKeepsUnreadableSecrets(t *testing.T) {
 		t.Errorf("a second pass made version %d", again.Version)
 	}
 }
+
+// Tokens and sessions are bound to the fingerprint.
+func TestAFingerprintNeverReturns(t *testing.T) {
+	g, err := NewGuard(Enforce, []byte("key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rules Rules
+	after := func(c Change, secret string) string {
+		t.Helper()
+		if c.User = "shop"; secret != "" {
+			c.Secret = g.Sealer().Seal(c.User, secret)
+		}
+		if rules, err = rules.Apply(&c, g.Sealer()); err != nil {
+			t.Fatal(err)
+		}
+		g.SetRules(rules)
+		a, _ := g.Account("shop")
+		if a == nil {
+			return ""
+		}
+		return a.Fingerprint()
+	}
+	first := after(Change{Kind: CreateUser}, "old secret")
+	for name, c := range map[string]Change{"teams": {Kind: UpdateUser, Teams: &[]string{"sales"}}, "apply": {Kind: SetUsers, Users: []User{{Name: "shop"}}}} {
+		if after(c, "") != first {
+			t.Errorf("%s has changed the fingerprint", name)
+		}
+	}
+	if after(Change{Kind: UpdateUser}, "old secret") != first {
+		t.Error("setting the same secret has changed the fingerprint")
+	}
+	after(Change{Kind: UpdateUser}, "new secret")
+	restored := after(Change{Kind: UpdateUser}, "old secret")
+	after(Change{Kind: DeleteUser}, "")
+	if recreated := after(Change{Kind: CreateUser}, "old secret"); restored == first || recreated == first || recreated == restored {
+		t.Errorf("the fingerprints are %s, %s with the secret restored, and %s for a new user", first, restored, recreated)
+	}
+}

@@ -30,10 +30,12 @@ type Rules struct {
 
 // A User is an identity that clients can authenticate as.
 type User struct {
-	Name     string   `json:"name"`
-	Super    bool     `json:"super,omitempty"`
-	Disabled bool     `json:"disabled,omitempty"`
-	Secret   []byte   `json:"secret"` // encrypted by Sealer
+	Name     string `json:"name"`
+	Super    bool   `json:"super,omitempty"`
+	Disabled bool   `json:"disabled,omitempty"`
+	Secret   []byte `json:"secret"` // encrypted by Sealer
+	// Epoch changes whenever a secret is set, so that going back to an old secret does not revive its tokens and sessions.
+	Epoch    string   `json:"epoch,omitempty"`
 	Policies []Policy `json:"policies,omitempty"`
 	Defaults []Policy `json:"defaults,omitempty"` // apply if none of Policies matches (RocketMQ's PolicyType DEFAULT)
 	// Teams lists the teams of which the user is a member. A team grants access only to the resources given to Guard.SetTeams.
@@ -104,7 +106,7 @@ func (r Rules) PutUser(u User) (Rules, error) {
 		old := r.Users[i]
 		u.Policies, u.Defaults = old.Policies, old.Defaults
 		if u.Secret == nil {
-			u.Secret = old.Secret
+			u.Secret, u.Epoch = old.Secret, old.Epoch
 		}
 	}
 	switch {

@@ -64,6 +64,7 @@ type Account struct {
 	Teams    []string // must not be modified
 	disabled bool
 	secret   []byte
+	epoch    string // see User.Epoch
 	// policies holds its own policies, its default policies, and what each of its teams owns. Each list is sorted most
 	// specific first, and the first list with a match decides.
 	policies [][]rule
@@ -106,7 +107,7 @@ func newTable(r Rules, teams map[string]Owned, s *Sealer) (*Table, []error) {
 
 // RightsOf returns an account with u's own policies, but without a secret or the rights of its teams.
 func RightsOf(u User) *Account {
-	return &Account{Name: u.Name, Super: u.Super, Teams: u.Teams, disabled: u.Disabled,
+	return &Account{Name: u.Name, Super: u.Super, Teams: u.Teams, disabled: u.Disabled, epoch: u.Epoch,
 		policies: [][]rule{rulesOf(u.Policies), rulesOf(u.Defaults)}}
 }
 
