@@ -153,7 +153,7 @@ var limits = []struct {
 		{"Concurrent calls on a gRPC connection", "broker/protocol/h2.MaxStreams", plain},
 		{"Messages in a gRPC send", "broker/protocol/grpcapi.maxSendMessages", plain},
 		{"Messages in a gRPC ack", "broker/protocol/grpcapi.maxAckEntries", plain},
-		{"Renewal of a push consumer's lease", "broker/protocol/grpcapi.maxRenewTime", plain},
+		{"Renewal of a push consumer's lease, unless its group retries without limit", "broker/protocol/grpcapi.maxRenewTime", plain},
 	}},
 	{"Memory", []limit{
 		{"Live heap (`heap_bytes`), of the broker's [memory](configuration.md#memory). Beyond it, sends and new topics and groups are rejected", "broker/base/memory.heapPercent", inPercent},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/h2"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
 // A callPath is a connection that carries a client's calls, either directly or from a forwarding node.
@@ -149,6 +150,28 @@ func TestRepeatedAttemptEndsItsRenewals(t *testing.T) {
 		}
 		if len(l.byAttempt) > 0 {
 			t.Errorf("%d attempts remain", len(l.byAttempt))
+		}
+	}
+}
+
+// A push consumer retries an ordered message in its memory, so a redelivery would give it a second copy.
+func TestOnlyAGroupWithoutARetryLimitKeepsItsLeasesForDays(t *testing.T) {
+	t.Parallel()
+	for _, ordered := range []bool{false, true} {
+		b := start(t)
+		g := catalog.NewGroup("billing")
+		g.ConsumeMessageOrderly = ordered
+		if err := b.svc.Admin.PutGroup(t.Context(), g); err != nil {
+			t.Fatal(err)
+		}
+		c, _ := b.server.caller(incoming("c"))
+		by := b.connect(c, false, true)
+		b.send(normal("orders", "ID1", "x"))
+		if got, st := by.receiveOn(by.ctx, "billing", "orders", func(r *pb.ReceiveMessageRequest) { r.AutoRenew = true }); len(got) != 1 {
+			t.Fatalf("%d messages: %v", len(got), st)
+		}
+		if renewed := len(b.server.renewals.due(time.Now().Add(48*time.Hour))) == 1; renewed != ordered {
+			t.Errorf("ordered %t: renewed after two days: %t", ordered, renewed)
 		}
 	}
 }

@@ -13,7 +13,8 @@ import (
 )
 
 // This file renews the leases of messages that push consumers are processing (auto_renew). A lease
-// lasts one minute and is renewed ten seconds before it expires, for up to three hours. The client
+// lasts one minute and is renewed ten seconds before it expires, for up to three hours. A group that retries
+// without limit has no such end, because its client would then hold two copies, and could repeat a step after later ones. The client
 // keeps its original receipt, which this node maps to the latest handle.
 //
 // Renewal stops, so that the message is redelivered, if the client unregisters or expires, the
@@ -46,6 +47,15 @@ type renewal struct {
 	inFlight chan struct{} // closed when the renewal in flight completes; nil if there is none
 	holds    int           // acks and other client requests in flight for the message
 	removed  bool
+}
+
+// isOverdue reports whether the message has been with its client for too long.
+func (r *renewal) isOverdue(now time.Time) bool {
+	if !now.After(r.until) {
+		return false
+	}
+	g, _ := r.m.Service.Admin.Group(r.group)
+	return !g.RetriesWithoutLimit()
 }
 
 // An attemptKey identifies a receive and its repeats.
@@ -222,7 +232,7 @@ func (l *renewals) due(now time.Time) (list []*renewal) {
 	defer l.mu.Unlock()
 	for len(l.order) > 0 && !l.order[0].next.After(now) {
 		r := heap.Pop(&l.order).(*renewal)
-		if now.After(r.until) || !r.m.Service.Leads() || r.origin.mayBeLost(r.c) {
+		if r.isOverdue(now) || !r.m.Service.Leads() || r.origin.mayBeLost(r.c) {
 			l.removeLocked(r)
 			continue
 		}
