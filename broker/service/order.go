@@ -91,15 +91,21 @@ func (s *Service) orderedBacklog(e *catalog.Entry) (backlog int64, hasReader boo
 type SiblingOrder interface {
 	// OrderRisks returns Service.OrderRisks for a topic in each broker group that responds, including this one.
 	OrderRisks(topic string) []inspect.OrderRisk
+	// TakeSends reports whether another broker group accepts a topic's messages.
+	TakeSends(topic string) bool
 }
 
 // CheckOrder rejects a change that would move a topic's keys to other queues while an ordered consumer could notice.
 func (s *Service) CheckOrder(t *catalog.Topic) *core.Error {
-	if old, exists := s.Admin.Topic(t.Name); exists && old.WriteQueues == t.WriteQueues {
+	all, hasSiblings := s.store.Opts.Siblings.(SiblingOrder)
+	old, exists := s.Admin.Topic(t.Name)
+	// Closing or opening a topic's only queues moves nothing.
+	changesShare := hasSiblings && old.TakesSends() != t.TakesSends() && all.TakeSends(t.Name)
+	if exists && old.WriteQueues == t.WriteQueues && !changesShare {
 		return nil
 	}
 	var risks []inspect.OrderRisk
-	if all, ok := s.store.Opts.Siblings.(SiblingOrder); ok {
+	if hasSiblings {
 		risks = all.OrderRisks(t.Name)
 	} else {
 		risks = s.OrderRisks(t.Name)

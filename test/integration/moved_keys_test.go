@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"errors"
 	"os/exec"
 	"strings"
 	"testing"
@@ -36,6 +37,23 @@ func TestKeysDoNotMoveUnderAnOrderedBacklog(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "overtake") {
 			t.Errorf("request 17 to %s: %v", group, err)
 		}
+	}
+	_, err := admin.Do(c.Leader("broker-a").Brokers["broker-a"], wire.UpdateTopic, nil, rpc.Field{Name: "topic", Value: "steps"},
+		admin.Number("readQueueNums", 2), admin.Number("writeQueueNums", 2), admin.Number("perm", 4))
+	if err == nil || !strings.Contains(err.Error(), "overtake") {
+		t.Errorf("closing one broker group to sends: %v", err)
+	}
+	writePerm := func(code int32, group string) error {
+		_, err := admin.Do(n.NameServer, code, nil, rpc.Field{Name: "brokerName", Value: group})
+		return err
+	}
+	if err := writePerm(wire.WipeWritePerm, "broker-a"); err == nil || !strings.Contains(err.Error(), "overtake") {
+		t.Errorf("mqadmin wipeWritePerm: %v", err)
+	}
+	// None of these moves a key: broker-c lacks the topic, and broker-a is open.
+	if err := errors.Join(writePerm(wire.WipeWritePerm, "broker-c"), writePerm(wire.AddWritePerm, "broker-c"),
+		writePerm(wire.AddWritePerm, "broker-a")); err != nil {
+		t.Error(err)
 	}
 	harness.Contrail(t, strings.Fields("topic set steps --queues 4 --force"+console)...)
 	n.Contrail("cluster", "retire-group", "broker-b", "--force")

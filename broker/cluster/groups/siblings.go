@@ -117,7 +117,20 @@ func (s siblings) OrderRisks(topic string) []inspect.OrderRisk {
 	if !slices.ContainsFunc(s.set.All(), hasTopic) {
 		return nil
 	}
-	return slices.Concat(ReadOrderRisks.FromAll(s.set, Args{Topics: []string{topic}})...)
+	return s.set.OrderRisks(topic)
+}
+
+// TakeSends implements service.SiblingOrder.
+func (s siblings) TakeSends(topic string) bool {
+	return slices.ContainsFunc(s.set.All(), func(b *Replica) bool {
+		e, _ := b.Catalog().Topic(topic)
+		return b.Name != s.name && e.TakesSends()
+	})
+}
+
+// OrderRisks returns Service.OrderRisks from each broker group that responds.
+func (s *Set) OrderRisks(topics ...string) []inspect.OrderRisk {
+	return slices.Concat(ReadOrderRisks.FromAll(s, Args{Topics: topics})...)
 }
 
 // MovedKeys returns the obstacles to retiring a broker group, or to undoing that: its topics in which an ordered consumer could
@@ -134,7 +147,7 @@ func (s *Set) MovedKeys(group string) (all []inspect.Obstacle) {
 		}
 	}
 	byTopic := map[string][]inspect.OrderRisk{}
-	for _, r := range slices.Concat(ReadOrderRisks.FromAll(s, Args{Topics: topics})...) {
+	for _, r := range s.OrderRisks(topics...) {
 		byTopic[r.Topic] = append(byTopic[r.Topic], r)
 	}
 	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/memory"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/observe/missing"
 	"github.com/contrailmq/contrail/broker/observe/reach"
 	"github.com/contrailmq/contrail/broker/protocol/access"
@@ -35,6 +36,8 @@ type Options struct {
 	MissingRoutes func() string
 	// BeforeRoute, if not nil, is called with the topic before a client gets its route.
 	BeforeRoute func(topic string)
+	// OrderRisks, if not nil, returns those of the topics in which an ordered consumer could notice if keys moved to other queues.
+	OrderRisks func(topics ...string) []inspect.OrderRisk
 
 	Listen string
 	Log    *slog.Logger

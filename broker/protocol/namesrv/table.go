@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/message"
 )
 
 // Limits and timeouts.
@@ -298,6 +299,29 @@ func (t *Table) WritePerm(broker string, allowed bool) (n int, ok bool) {
 	g.masked = !allowed
 	t.changes++
 	return len(g.topics), true
+}
+
+// MovedBy returns the topics whose keys would move between a broker group and others after a call of WritePerm, sorted by name.
+func (t *Table) MovedBy(broker string, allowed bool) (topics []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.groups[broker]
+	if g == nil || g.masked != allowed {
+		return nil
+	}
+	for name, own := range g.topics {
+		if _, ofGroup := message.OwnerOf(name); ofGroup || !own.TakesSends() {
+			continue
+		}
+		for _, other := range t.groups {
+			if other != g && !other.masked && other.topics[name].TakesSends() {
+				topics = append(topics, name)
+				break
+			}
+		}
+	}
+	slices.Sort(topics)
+	return topics
 }
 
 // These types are the JSON bodies of the protocol (org.apache.rocketmq.remoting.protocol.route).

@@ -48,3 +48,6 @@ func (g *Group) Retries() int32 {
 
 // RetriesWithoutLimit reports whether the group is ordered and has no limit on its retries.
 func (g *Group) RetriesWithoutLimit() bool { return g.ConsumeMessageOrderly && !g.HasRetryLimit() }
+
+// TakesSends reports whether producers find a queue of t in its route.
+func (t Topic) TakesSends() bool { return t.Perm&PermWrite != 0 && t.WriteQueues > 0 }

@@ -241,7 +241,8 @@ func (n *node) startNameServer() error {
 	o := namesrv.Options{Listen: n.conf.NameServer.Listen, Log: n.log, AcceptBrokers: accept,
 		Guard: n.guard, Cluster: n.conf.Cluster, TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing,
 		Nodes: n.hosts.Has, OwnBroker: n.groups.IsOwnAddr, Audit: n.auditRecorder(), Memory: n.memory,
-		Local: n.local, Reach: &n.reach, TopicMissing: n.missing.Record, Guide: n.guide, MissingRoutes: n.missingRoutes}
+		Local: n.local, Reach: &n.reach, TopicMissing: n.missing.Record, Guide: n.guide, MissingRoutes: n.missingRoutes,
+		OrderRisks: n.groups.OrderRisks}
 	if n.conf.Log.CreateOnLookup {
 		o.BeforeRoute = n.groups.CreateOnLookup
 	}
