@@ -12,9 +12,6 @@ import (
 
 // This file reads which clients an Apache broker admits.
 
-// plainACLConfig is the request GET_BROKER_CLUSTER_ACL_CONFIG of ACL 1.0. Later releases have removed it.
-const plainACLConfig = 54
-
 // accessRisks returns the ways in which Contrail could reject a client of the topics that Apache admits. The brokers' topics must
 // be loaded.
 func (p *plan) accessRisks(topics []string) (risks []risk, err error) {
@@ -64,10 +61,19 @@ func (s *server) admission() (a admission, err error) {
 	return a, err
 }
 
+// getSecrets is like get for a response that must be encrypted.
+func (s *server) getSecrets(into any, code int32) error {
+	body, err := rocketmq.Request(s.client, code)
+	if err != nil {
+		return err
+	}
+	return wire.Unmarshal(body, into)
+}
+
 // readUsers reads ACL 2.0.
 func (s *server) readUsers(a *admission, config map[string]string) error {
 	var users []struct{ Username, Password, UserType, UserStatus string }
-	if err := s.get(&users, wire.ListUsers); err != nil {
+	if err := s.getSecrets(&users, wire.ListUsers); err != nil {
 		return err
 	}
 	body, err := s.request(wire.ListACLs)
@@ -97,7 +103,7 @@ func (s *server) readPlainACL(a *admission) error {
 		GlobalWhiteAddrs   []string
 		PlainAccessConfigs []rocketmq.PlainAccount
 	}
-	if err := s.get(&acl, plainACLConfig); err != nil {
+	if err := s.getSecrets(&acl, rocketmq.PlainACLConfig); err != nil {
 		return err
 	}
 	rules := rocketmq.PlainRules{UnlimitedAdmins: !s.before("V5_1_1"), ChecksEverySend: s.before("V4_9_4")}

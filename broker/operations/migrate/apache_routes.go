@@ -14,7 +14,7 @@ func (m *move) closeApache() error {
 	brokers, _ := m.senders(m.name)
 	open := 0
 	for _, b := range brokers {
-		if writable(b.topics[m.name]) {
+		if b.topics[m.name].TakesSends() {
 			open++
 		}
 		if err := m.remember(b, m.name); err != nil {

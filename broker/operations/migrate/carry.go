@@ -214,7 +214,7 @@ func (c *carrier) ensureCopy(from *server, h *held, wanted bool) (bool, error) {
 	d, maxRetries := h.copyFrom(from.name)
 	targets := c.own
 	if _, ofGroup := message.OwnerOf(d.Topic); !ofGroup {
-		targets = slices.DeleteFunc(slices.Clone(targets), func(b *server) bool { return !writable(b.topics[string(d.Topic)]) })
+		targets = slices.DeleteFunc(slices.Clone(targets), func(b *server) bool { return !b.topics[string(d.Topic)].TakesSends() })
 	}
 	err := fmt.Errorf("topic %s is not writable in Contrail", d.Topic)
 	if len(targets) > 0 {

@@ -18,7 +18,7 @@ func (s *session) userTopics(b *server) (all, open []string, err error) {
 		if _, ofGroup := message.OwnerOf(name); ofGroup || user.Topics[name] != nil {
 			all = append(all, name)
 		}
-		if t, _ := load[topic](s.Registry.Current(), kindTopic, name); user.Topics[name] != nil && (writable(b.topics[name]) || t.Phase != "") {
+		if t, _ := load[topic](s.Registry.Current(), kindTopic, name); user.Topics[name] != nil && (b.topics[name].TakesSends() || t.Phase != "") {
 			open = append(open, name)
 		}
 	}

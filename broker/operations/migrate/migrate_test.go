@@ -77,7 +77,7 @@ func TestAnnounced(t *testing.T) {
 		{topic{Open: true, Ordered: true, Home: "a"}, 4}, {topic{Open: true, Ordered: true, Home: "b"}, 0},
 	} {
 		got := c.announced("a", catalog.NewTopic("t", 4))
-		if writable(got) != (c.queues > 0) || writable(got) && got.WriteQueues != c.queues || got.ReadQueues != 4 || got.Perm&catalog.PermRead == 0 {
+		if got.TakesSends() != (c.queues > 0) || got.TakesSends() && got.WriteQueues != c.queues || got.ReadQueues != 4 || got.Perm&catalog.PermRead == 0 {
 			t.Errorf("%+v: got %+v", c, got)
 		}
 	}

@@ -168,5 +168,3 @@ func (s *server) setPerm(t catalog.Topic, perm int32) error {
 	}
 	return err
 }
-
-func writable(t catalog.Topic) bool { return t.Perm&catalog.PermWrite != 0 && t.WriteQueues > 0 }

@@ -199,7 +199,7 @@ func (s *session) original(b *server, name string) catalog.Topic {
 // senders returns the Apache brokers that took a topic's sends before the migration, and their number of queues.
 func (s *session) senders(name string) (brokers []*server, queues int32) {
 	for _, b := range s.old {
-		if t := s.original(b, name); writable(t) {
+		if t := s.original(b, name); t.TakesSends() {
 			brokers, queues = append(brokers, b), queues+t.WriteQueues
 		}
 	}
@@ -209,7 +209,7 @@ func (s *session) senders(name string) (brokers []*server, queues int32) {
 // writableOn returns the Apache brokers that take a topic's sends now.
 func (s *session) writableOn(topic string) (brokers []string) {
 	for _, b := range s.old {
-		if writable(b.topics[topic]) {
+		if b.topics[topic].TakesSends() {
 			brokers = append(brokers, b.name)
 		}
 	}

@@ -93,7 +93,7 @@ func (e *Engine) observe(seen *sighting) {
 		for name, c := range all.Topics {
 			t := seen.topics[name]
 			t.kind = setting.MessageType(&c.Value)
-			if writable(c.Value) {
+			if c.Value.TakesSends() {
 				t.writableOn = append(t.writableOn, b.name)
 			}
 			seen.topics[name] = t

@@ -39,7 +39,7 @@ func fetchUsers(request func(code int32) ([]byte, error)) (k userSet, err error)
 	for _, part := range []struct {
 		code int32
 		into any
-	}{{wire.ListUsers, &users}, {wire.ListACLs, &policies}} {
+	}{{wire.ListACLs, &policies}, {wire.ListUsers, &users}} { // the users come last, because only they need TLS
 		b, err := request(part.code)
 		var r *admin.BrokerError
 		if errors.As(err, &r) && r.Code != service.CodeNoPermission {
