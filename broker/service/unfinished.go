@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/service/lite"
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
@@ -20,20 +21,32 @@ func (s unfinishedWork) Wants(group, topic string) bool {
 	if !s.store.Attached() { // the shard can plan before Open has returned
 		return true
 	}
-	g, _, exists := s.describe(group)
+	g, config, exists := s.describe(group)
 	if !exists || g.System {
 		return false
 	}
 	settled := time.Now().Add(-min(s.store.Shard.Retention().Age, maxRolloutTime)).UnixMilli()
 	isStarting := slices.ContainsFunc(g.Members, func(m inspect.Member) bool { return m.ConnectedAt > settled })
-	if hasLeftOffsets := !consumes(&g, topic) || g.Broadcasts(); hasLeftOffsets && !isStarting {
+	reads := consumes(&g, topic) || lite.GroupOf(&config).Parent == topic
+	if hasLeftOffsets := !reads || g.Broadcasts(); hasLeftOffsets && !isStarting {
 		return false
 	}
 	g.LastConsumed = lastConsumed(s.store.Offsets.Group(group))
+	if s.store.Shard.Lite().HasGroup(group) {
+		g.LastConsumed = max(g.LastConsumed, 0) // at an unknown time
+	}
 	if c := s.store.Opts.Controls.Group(group); c != nil {
 		g.Pauses, _ = c.Pauses().Split(time.Now().UnixMilli())
 	}
 	return s.store.Opts.IsUnused == nil || !s.store.Opts.IsUnused(&g)
+}
+
+// LiteGroups implements shard.Work.
+func (s unfinishedWork) LiteGroups(parent string) []string {
+	if !s.store.Attached() {
+		return []string{""} // stands for any group, and has consumed nothing
+	}
+	return s.lites.Groups(parent)
 }
 
 // Resent implements shard.Work.

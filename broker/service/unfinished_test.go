@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,8 +14,12 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/group"
+	"github.com/contrailmq/contrail/broker/service/lite"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -264,4 +269,128 @@ func TestBacklogStaysInAQueueThatItsGroupHasNotReached(t *testing.T) {
 			t.Errorf("the queue starts at %d", first)
 		}
 	})
+}
+
+// chat binds g to the LITE topic chats, and sends to its lite topics. A message's body is "LITE-TOPIC TEXT".
+func (s *stalled) chat(bodies ...string) {
+	s.t.Helper()
+	if _, exists := s.store.Catalog.Topic("chats"); !exists {
+		chats, agents := catalog.NewTopic("chats", 1), catalog.NewGroup("g")
+		chats.Attributes, agents.Attributes = map[string]string{catalog.MessageType: catalog.TypeLite}, map[string]string{lite.BindTopic: "chats"}
+		s.must(s.Admin.PutTopic(s.t.Context(), chats))
+		s.must(s.Admin.PutGroup(s.t.Context(), agents))
+	}
+	for _, body := range bodies {
+		name, _, _ := strings.Cut(body, " ")
+		ok(s.t, send(s.t, s.Service, s.client, headerWith("chats", "a", message.PropLiteTopic, name), body))
+	}
+}
+
+func (s *stalled) commitChat(name string, to int64) {
+	s.t.Helper()
+	l, _ := s.Shard().Lite().Find("chats", name)
+	done := make(chan *core.Error, 1)
+	s.Offsets.Commit(entry.Offset{Group: "g", Topic: "chats", QueueID: l.ID, Offset: to}, func(err *core.Error) { done <- err })
+	s.must(<-done)
+}
+
+// readChat returns the bodies that are left in a lite topic.
+func (s *stalled) readChat(name string) (bodies []string, err error) {
+	l, _ := s.Shard().Lite().Find("chats", name)
+	q := s.Shard().Index().Lookup("chats").Queue(l.ID)
+	for at, end, _ := q.Bounds(); at < end; at++ {
+		rows, err := q.Rows(nil, at, 1)
+		if err != nil || len(rows) == 0 {
+			return bodies, cmp.Or(err, fmt.Errorf("no row at offset %d", at))
+		}
+		v, err := s.Shard().Message(nil, rows[0].Pos, int(rows[0].Size))
+		if err != nil {
+			return bodies, err
+		}
+		bodies = append(bodies, string(message.View(v).Body()))
+	}
+	return bodies, nil
+}
+
+func (s *stalled) expectChat(name string, want ...string) {
+	s.t.Helper()
+	if got, err := s.readChat(name); err != nil || !slices.Equal(got, want) {
+		s.t.Fatalf("%s has %q (%v), want %q", name, got, err, want)
+	}
+}
+
+// keptFiles returns the names of the files with retained messages, or of their indexes.
+func (s *stalled) keptFiles(ext string) []string {
+	names, _ := s.disk.List("log")
+	slices.Sort(names)
+	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, ext) })
+}
+
+func TestTheBacklogOfLiteTopicsOutlivesTheRetention(t *testing.T) {
+	withStalledGroup(t, func(s *stalled) {
+		s.chat("ann read", "ann waits", "bob was never subscribed")
+		s.commitChat("ann", 1)
+		s.outlive()
+		s.chat("ann waits too")
+		s.outlive()
+		s.disk.Remove("log/" + s.keptFiles(retained.IndexExt)[0]) // the restart must rebuild it
+		for range 2 {
+			s.expectChat("ann", "ann waits", "ann waits too")
+			s.expectChat("bob", "bob was never subscribed")
+			if lag := groupLag(s.t, s.Service, "g"); lag.Deleted != 0 || s.Shard().MissingMessages() != "" {
+				t.Fatalf("%d messages are reported as deleted, and the damage is %q", lag.Deleted, s.Shard().MissingMessages())
+			}
+			s.restart()
+		}
+
+		s.commitChat("ann", 3)
+		time.Sleep(time.Minute)
+		s.expectChat("bob", "bob was never subscribed")
+		s.commitChat("bob", 1)
+		time.Sleep(2 * time.Minute)
+		s.expectChat("ann")
+		s.expectChat("bob")
+		if left := s.keptFiles(retained.Ext); len(left) > 0 {
+			t.Errorf("%q are left after everything has been consumed", left)
+		}
+
+		s.chat("ann is too late")
+		s.outlive()
+		time.Sleep(keepUnfinished)
+		s.expectChat("ann")
+		if lost := groupLag(s.t, s.Service, "g").Deleted; lost != 1 {
+			t.Errorf("%d deleted messages were reported as unread, want 1", lost)
+		}
+	})
+}
+
+func TestALostFileOfLiteTopicsIsNotSkipped(t *testing.T) {
+	withStalledGroup(t, func(s *stalled) {
+		s.chat("ann first")
+		s.outlive()
+		s.chat("ann second")
+		s.outlive()
+		s.disk.Remove("log/" + s.keptFiles(retained.Ext)[0])
+		s.disk.Remove("log/" + s.keptFiles(retained.IndexExt)[0])
+		s.restart()
+		time.Sleep(time.Minute)
+		if got, err := s.readChat("ann"); !errors.Is(err, queue.ErrMissing) || s.Shard().MissingMessages() == "" {
+			t.Errorf("read %q with the error %v, and the damage is %q", got, err, s.Shard().MissingMessages())
+		}
+	})
+}
+
+func TestTheBacklogOfLiteTopicsNeverFillsTheDisk(t *testing.T) {
+	const capacity, size, n = 4 << 20, 20_000, 500
+	withStalledGroup(t, func(s *stalled) {
+		s.disk.SetCapacity(capacity)
+		for range n {
+			s.chat("ann " + strings.Repeat("x", size))
+			time.Sleep(4 * time.Second)
+		}
+		left, err := s.readChat("ann")
+		if kept := len(left) * size; err != nil || kept < capacity/4 || kept > capacity*3/4 {
+			t.Errorf("the newest %d bytes of the backlog are left (%v), want about half of %d", kept, err, capacity)
+		}
+	}, func(o *core.Options) { o.KeepUnfinished = 24 * time.Hour })
 }

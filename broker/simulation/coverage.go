@@ -102,7 +102,8 @@ const (
 	WorkOutlived   // queues that ended with unfinished work outside the log, per replica
 	ReleasedForAge // deletions of unfinished work
 	ReleasedForSpace
-	StartedLate // starts of a new group after the first message of a queue
+	LiteOutlived // lite topics that ended with messages outside the log, per replica
+	StartedLate  // starts of a new group after the first message of a queue
 
 	ForcedPromotions
 	PlannedSwitches
@@ -172,7 +173,7 @@ var coverNames = [covers]string{
 	"priority-popped", "priority-barred", "priority-grown",
 	"lite-acked", "lite-popped", "lite-expired",
 	"expiries", "kept-longer", "deduplicated", "possibly-repeated", "overtook", "wrong-clocks", "damaged-files",
-	"work-outlived", "released-for-age", "released-for-space", "started-late",
+	"work-outlived", "released-for-age", "released-for-space", "lite-outlived", "started-late",
 	"forced-promotions", "planned-switches", "promoted-back", "interrupted", "switches-canceled", "logs-discarded", "logs-copied",
 	"listed", "listed-with-gaps", "lost-expired", "moved-back", "commits-ignored", "unknown-groups", "remembered", "went-back",
 	"resumed", "late-thaws", "stray-decisions",

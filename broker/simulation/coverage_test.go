@@ -22,7 +22,7 @@ var minCoverage = map[cover]int{
 	PlansOver: 1100, LeasesReset: 500, NothingOver: 180,
 	PriorityPopped: 80_000, PriorityBarred: 6000, PriorityGrown: 900,
 	Expiries: 250, KeptLonger: 50, Deduplicated: 60_000, PossiblyRepeated: 15_000, Overtook: 1500,
-	ChecksMissed: 7000, Reopened: 450, WorkOutlived: 80, ReleasedForAge: 4, ReleasedForSpace: 20, StartedLate: 250,
+	ChecksMissed: 7000, Reopened: 450, WorkOutlived: 80, ReleasedForAge: 4, ReleasedForSpace: 20, LiteOutlived: 40, StartedLate: 250,
 }
 
 func checkCoverage(t *testing.T, y *tally, minimums map[cover]int) {

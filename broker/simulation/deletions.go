@@ -45,17 +45,22 @@ func (w *world) addDeletionCommand(k entry.Kind, body []byte, r entry.Record) er
 	return err
 }
 
-// mayDelete reports whether the members other than the odd one would delete a message, when the log ends at a position.
-func (w *world) mayDelete(t *entry.DeletedTopic, r entry.DeletedRange, stored, end int64) bool {
-	var age time.Duration
+// ageOf returns the highest age that the members other than the odd one have given a message.
+func (w *world) ageOf(storedMillis int64) (age time.Duration) {
 	for _, m := range w.members {
 		if m.id != w.mix.odd {
-			age = max(age, m.latest.Sub(time.UnixMilli(stored)))
+			age = max(age, m.latest.Sub(time.UnixMilli(storedMillis)))
 		}
 	}
+	return age
+}
+
+// mayDelete reports whether the members other than the odd one would delete a message, when the log ends at a position.
+func (w *world) mayDelete(t *entry.DeletedTopic, r entry.DeletedRange, stored, end int64) bool {
 	if w.unfinished != nil {
-		return w.unfinished.mayDelete(t, r, age)
+		return w.unfinished.mayDelete(t, r)
 	}
+	age := w.ageOf(stored)
 	limits, keepFor, dead := w.mix.limits, w.deletions.keepFor[t.Topic], strings.HasPrefix(t.Topic, message.DeadPrefix)
 	switch t.Reason {
 	case entry.ByTopicAge:

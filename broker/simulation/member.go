@@ -114,7 +114,7 @@ func (m *member) options() shard.Options {
 		OnLeaderChange: m.recordLeaderChange,
 	}
 	if s := m.w.unfinished; s != nil {
-		o.KeepUnfinished, o.Work = s.keepFor, s
+		s.configure(m, &o)
 	}
 	if m.w.has(FocusDedup) {
 		o.Name, o.Siblings = "a", sibling{m.w, "b", m.raft()}

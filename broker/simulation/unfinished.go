@@ -17,7 +17,7 @@ import (
 
 // With FocusUnfinished, the log keeps messages for seconds, and a consumer group stops for much longer. It has a backlog, waiting
 // retries and dead letters, of which an operator marks some. The model checks that a log entry deletes such work only for its age or
-// while a majority lacks disk space. The model in deletions.go checks that every replica has the rest.
+// for lack of disk space. The model in deletions.go checks that every replica has the rest.
 //
 // New groups appear too, and start later in a topic that has no other readers.
 
@@ -37,10 +37,13 @@ type unfinished struct {
 	keepFor   time.Duration
 	resumesAt int64 // when the slow group consumes again
 	sent      int
+	small     int // the member whose disk is small when it is full, or negative; other programs fill the disks of the others
+	lite      liteBacklog
 
 	committed map[string]int64 // the slow group's offsets, by topic
 	handled   shard.Handled
-	born      map[string]int64 // for each new group, the end of newsTopic at its creation
+	storedAt  map[queueKey][]int64 // when each message was committed, in true time
+	born      map[string]int64     // for each new group, the end of newsTopic at its creation
 	groups    []string
 }
 
@@ -49,11 +52,26 @@ func (w *world) addUnfinished() {
 		return
 	}
 	s := &unfinished{w: w, randomSource: randomSource{rand.New(rand.NewPCG(w.conf.Seed, 0x0f1e))}, keepFor: lettersFor,
-		committed: map[string]int64{}, born: map[string]int64{}}
+		committed: map[string]int64{}, born: map[string]int64{}, storedAt: map[queueKey][]int64{}}
 	if s.chance(30) {
 		s.keepFor = 25 * time.Second
 	}
+	s.small = s.IntN(2*voters) - voters
+	s.lite = liteBacklog{s: s, topics: map[int32]*liteWork{}}
 	w.unfinished, w.machines = s, append(w.machines, s)
+}
+
+func (s *unfinished) configure(m *member, o *shard.Options) {
+	o.KeepUnfinished, o.Work = s.keepFor, s
+	o.LiteTTL = func(t *catalog.Topic) int64 {
+		if t.Name == notesTopic {
+			return 0
+		}
+		return liteStays
+	}
+	if m.id != s.small {
+		m.disk.SetForeign(1 << 40)
+	}
 }
 
 // Wants implements shard.Work.
@@ -75,6 +93,7 @@ func (s *unfinished) runBackground(m *member) {
 		return
 	}
 	s.send(m, topics[s.IntN(len(topics))])
+	s.lite.run(m)
 	switch n := s.IntN(100); {
 	case n < 10 && s.w.now >= s.resumesAt:
 		s.consume(m, []string{jobsTopic, slowRetries}[s.IntN(2)])
@@ -151,9 +170,13 @@ func (s *unfinished) checkStart(m *member, group string) {
 
 func (s *unfinished) command(k entry.Kind, body []byte, _ entry.Record) error {
 	switch k {
+	case entry.KindDelete:
+		return s.lite.checkDeletion(body)
 	case entry.KindOffsets:
 		return entry.DecodeOffsets(body, func(o *entry.Offset) error {
-			if o.Group == slowGroup { // an offset that moves back does not bring deleted messages back
+			if o.Topic == notesTopic {
+				s.lite.commit(o)
+			} else if o.Group == slowGroup { // an offset that moves back does not bring deleted messages back
 				s.committed[o.Topic] = max(s.committed[o.Topic], o.Offset)
 			}
 			return nil
@@ -183,23 +206,43 @@ func (s *unfinished) holds(topic string, r entry.DeletedRange) bool {
 	return false
 }
 
-// mayDelete reports whether a deletion is allowed. age is that of its newest message.
-func (s *unfinished) mayDelete(t *entry.DeletedTopic, r entry.DeletedRange, age time.Duration) bool {
-	cramped := 0
-	for _, m := range s.w.members {
-		if m.disk.Capacity() > 0 || m.crampedAt > 0 && s.w.now-m.crampedAt < crampedFor {
-			cramped++
-		}
-	}
+func (s *unfinished) key(topic string, id int32) queueKey {
+	return queueKey{topic, s.w.truth.created(topic), id}
+}
+
+// isOverdue reports whether a message is too old to stay, in truth or by the clocks. A replica measures the age on its own clock alone,
+// so it is right even if the message's timestamp is from a clock that is ahead.
+func (s *unfinished) isOverdue(q queueKey, offset int64) bool {
+	elapsed := time.Duration(s.w.now-s.storedAt[q][offset]) * time.Microsecond
+	return max(elapsed, s.w.ageOf(s.w.deletions.stored[q][offset])) >= s.keepFor
+}
+
+// mayDelete reports whether a deletion is allowed.
+func (s *unfinished) mayDelete(t *entry.DeletedTopic, r entry.DeletedRange) bool {
 	switch isWork := s.holds(t.Topic, r); {
 	case t.Reason == entry.BySize:
 		s.w.coveredIf(isWork, ReleasedForSpace)
-		return cramped > voters/2
+		return s.lacksSpace()
 	case isWork:
 		s.w.covered(ReleasedForAge)
-		return t.Reason == entry.ByAge && age >= s.keepFor
+		return t.Reason == entry.ByAge && s.isOverdue(s.key(t.Topic, r.ID), r.To-1)
 	}
 	return t.Reason == entry.ByAge
+}
+
+// lacksSpace reports whether a majority of the disks, or the small one, has recently been full.
+func (s *unfinished) lacksSpace() bool {
+	cramped := 0
+	for _, m := range s.w.members {
+		if m.disk.Capacity() == 0 && (m.crampedAt == 0 || s.w.now-m.crampedAt >= crampedFor) {
+			continue
+		}
+		if m.id == s.small {
+			return true
+		}
+		cramped++
+	}
+	return cramped > voters/2
 }
 
 func (s *unfinished) final() {
@@ -210,14 +253,23 @@ func (s *unfinished) final() {
 		for _, topic := range []string{jobsTopic, slowRetries, slowDead} {
 			s.w.coveredIf(m.queueOf(topic).HasRetained(), WorkOutlived)
 		}
+		s.lite.check(m)
 		if m.queueOf(newsTopic).HasRetained() {
 			s.w.violate("%s keeps the backlog of an unused group", m)
 		}
 	}
 }
 
-func (*unfinished) idle(*member) bool                          { return true }
-func (*unfinished) finish(entry.Record) error                  { return nil }
-func (*unfinished) lost(*member)                               {}
-func (*unfinished) message(string, message.View) (bool, error) { return false, nil }
-func (*unfinished) compare(*member, bool)                      {}
+func (s *unfinished) message(_ string, v message.View) (bool, error) {
+	q := s.key(string(v.Topic()), v.QueueID())
+	s.storedAt[q] = append(s.storedAt[q], s.w.now)
+	if string(v.Topic()) == notesTopic {
+		s.lite.add(v)
+	}
+	return false, nil
+}
+
+func (*unfinished) idle(*member) bool         { return true }
+func (*unfinished) finish(entry.Record) error { return nil }
+func (*unfinished) lost(*member)              {}
+func (*unfinished) compare(*member, bool)     {}

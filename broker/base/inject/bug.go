@@ -67,6 +67,7 @@ const (
 	CountMissedCheck         // a transaction's check counts although no producer receives it
 	DropUnfinished           // unfinished work is deleted with the other messages
 	StartAtEnd               // a new group skips the messages that were sent after its creation
+	DropLiteBacklog          // the backlog of lite topics is deleted with the other messages
 )
 
 // Bugs after a forced promotion.

@@ -65,7 +65,7 @@ func TestLegacyHashIsIgnored(t *testing.T) {
 // a new number as DESIGN.md describes, and then update the count here.
 func TestCheckpointFieldCounts(t *testing.T) {
 	for typ, n := range map[reflect.Type]int{
-		reflect.TypeFor[checkpoint](): 23, reflect.TypeFor[entry.Floor](): 3, reflect.TypeFor[joint](): 4, reflect.TypeFor[catalog.Topic](): 8,
+		reflect.TypeFor[checkpoint](): 23, reflect.TypeFor[entry.Floor](): 4, reflect.TypeFor[joint](): 4, reflect.TypeFor[catalog.Topic](): 8,
 		reflect.TypeFor[catalog.Entry](): 3, reflect.TypeFor[expiredTopic](): 4, reflect.TypeFor[expiredQueue](): 2,
 		reflect.TypeFor[catalog.Group](): 16, reflect.TypeFor[catalog.RetryPolicy](): 3,
 		reflect.TypeFor[catalog.ExponentialRetryPolicy](): 3,

@@ -11,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/state/lite"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
@@ -59,9 +60,9 @@ type deleter struct {
 		requestFree()
 		unheld(segs []seglog.SegmentInfo, pos int64) (_ int64, held bool)
 	}
-	born          func() int64 // see Shard.Born
-	hasLiteTopics func() bool
-	slack         int64 // see entrySlack
+	born  func() int64 // see Shard.Born
+	lites *lite.Table
+	slack int64 // see entrySlack
 
 	jobs     chan *plan
 	busy     atomic.Bool
@@ -208,7 +209,7 @@ func (s *deleter) apply(d *entry.Deletion, at time.Time, fresh bool) {
 	}
 	s.reportUnread()
 	if d.Floor != nil {
-		from := s.firstPos(s.log)
+		from := s.kept.liteStart()
 		s.floor.Store(d.Floor)
 		s.reportLiteRange(from, fresh && s.role.elected())
 		s.reclaimer.requestFree()
@@ -217,7 +218,7 @@ func (s *deleter) apply(d *entry.Deletion, at time.Time, fresh bool) {
 
 // reportLiteRange reports that lite topics have lost their messages from a position up to FirstPos.
 func (s *deleter) reportLiteRange(from int64, leads bool) {
-	if to := s.firstPos(s.log); leads && to > from && s.opts.OnLiteRangeDeleted != nil && s.hasLiteTopics() {
+	if to := s.kept.liteStart(); leads && to > from && s.opts.OnLiteRangeDeleted != nil && s.lites.Total() > 0 {
 		s.opts.OnLiteRangeDeleted(from, to)
 	}
 }

@@ -75,6 +75,7 @@ func (p *plan) make() error {
 	if old != nil {
 		floor.Log, floor.Letters = max(floor.Log, old.Log), max(floor.Letters, old.Letters)
 	}
+	floor.LiteKept = floor.Log - p.firstUnfinishedLite(floor.Log)
 	if old == nil || floor != *old {
 		p.floor = &floor
 	}

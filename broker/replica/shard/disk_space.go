@@ -116,3 +116,6 @@ func (s *diskSpace) short() bool { return s.spare() < 3*s.segment }
 
 // spare returns how many bytes a copy from another replica may take.
 func (s *diskSpace) spare() int64 { return s.reserve.Spare() }
+
+// foreign returns the space that is used by something other than replicas.
+func (s *diskSpace) foreign() int64 { return s.reserve.Foreign() }

@@ -79,14 +79,14 @@ type keepJob struct {
 // mustCopy reports whether seg has messages that must be retained, and that have not been copied yet.
 func (s *keeper) mustCopy(seg seglog.SegmentInfo, in scope) bool {
 	copying := s.running != nil && s.running.seg.Seq == seg.Seq
-	return seg.Seq > s.copied && (copying || s.keepsResent(seg.EndPos, in) || len(s.outliving(seg, in)) > 0)
+	return seg.Seq > s.copied && (copying || in.keepsLite(seg.EndPos) || s.keepsResent(seg.EndPos, in) || len(s.outliving(seg, in)) > 0)
 }
 
 // startCopy starts copying seg's retained messages, unless a job is already running.
 // ended is the segment's end time, in Unix milliseconds.
 func (s *keeper) startCopy(seg seglog.SegmentInfo, ended int64, in scope) {
 	s.start(&keepJob{seg: seg, scope: in,
-		Info: retained.Info{Segment: seg.Seq, Began: ended, Ended: ended, From: seg.FirstPos, To: seg.EndPos}})
+		Info: retained.Info{Segment: seg.Seq, Began: ended, Ended: ended, From: seg.FirstPos, To: seg.EndPos, Lite: in.keepsLite(seg.EndPos)}})
 }
 
 // keepsResent reports whether the resent copies in a segment or file that ends at a position are still needed.
@@ -189,7 +189,7 @@ func (s *keeper) work(job *keepJob) {
 // An adder adds a message to a file. inQueue is false for a resent copy that has been deleted from its queue.
 type adder func(v message.View, inQueue bool) error
 
-// write stores the messages that produce passes to add, and sets job.result unless there are none.
+// write stores the messages that produce passes to add, and sets job.result unless no file is needed.
 func (s *keeper) write(job *keepJob, name keptName, produce func(add adder) error) error {
 	job.Short = name.revision == 0
 	w, err := retained.Create(s.opts.FS, s.path(name.String()), job.Info)
@@ -202,12 +202,13 @@ func (s *keeper) write(job *keepJob, name keptName, produce func(add adder) erro
 	err = produce(func(v message.View, inQueue bool) error {
 		return errors.Join(r.keep(v, inQueue), w.Add(v.Position(), v))
 	})
-	if err == nil && w.Len() > 0 {
+	isNeeded := w.Len() > 0 || job.Lite
+	if err == nil && isNeeded {
 		err = w.Write()
 	}
 	s.sealing.Lock()
 	defer s.sealing.Unlock()
-	if err != nil || w.Len() == 0 || job.generation != s.generation { // a snapshot or repair may have replaced the log
+	if err != nil || !isNeeded || job.generation != s.generation { // a snapshot or repair may have replaced the log
 		return errors.Join(err, w.Abandon())
 	}
 	if err = w.Finish(); err == nil {
@@ -225,6 +226,12 @@ func (s *keeper) write(job *keepJob, name keptName, produce func(add adder) erro
 func (s *keeper) copySegment(job *keepJob) (err error) {
 	name := keptName{segment: job.Segment}
 	var rows []keptRow
+	if job.Lite {
+		name.revision = 1
+		if rows, err = s.liteRows(job); err != nil {
+			return err
+		}
+	}
 	for _, q := range s.outliving(job.seg, job.scope) {
 		if !isDead(q) {
 			name.revision = 1
@@ -243,10 +250,10 @@ func (s *keeper) copySegment(job *keepJob) (err error) {
 			rows = append(rows, row)
 		}
 	}
-	if len(rows) == 0 {
+	if len(rows) == 0 && !job.Lite {
 		return nil
 	}
-	// A waiting retry can be in both lists, and then its first row counts.
+	// A resent copy can be in two lists, and then its first row counts.
 	slices.SortStableFunc(rows, func(a, b keptRow) int { return cmp.Compare(a.Pos, b.Pos) })
 	rows = slices.CompactFunc(rows, func(a, b keptRow) bool { return a.Pos == b.Pos })
 	return s.write(job, name, func(add adder) error {

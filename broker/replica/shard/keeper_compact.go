@@ -53,14 +53,21 @@ func (s *keeper) inspect(f *keptFile, r Retention, now time.Time) {
 			}
 		}
 	}
-	f.unfinished.Store(unfinished)
-	others := int64(f.Len()) - indexed // they may be resent copies
-	if others > 0 && s.keepsResent(f.To, s.scope) {
-		live, needed = live+others, needed+others*f.Bytes/int64(f.Len())
+	others, keepsLite := int64(f.Len())-indexed, s.scope.keepsLite(f.To) // they may be resent copies, or messages of lite topics
+	othersBytes := others * f.Bytes / int64(max(f.Len(), 1))
+	if keepsLite || s.keepsResent(f.To, s.scope) {
+		live, needed = live+others, needed+othersBytes
 	}
+	if s.holdsLite(f) {
+		f.shortest = min(f.shortest, r.letterAge())
+	}
+	if s.holdsLite(f) && !f.offloaded() {
+		unfinished += othersBytes
+	}
+	f.unfinished.Store(unfinished)
 	f.wasted.Store(max(f.Bytes-needed, 0))
 	mayHaveResent := hasRetries && s.keepsResent(f.To, s.scope) // a rewrite finds them
-	f.empty = live == 0 && (others == 0 || f.Short) && !mayHaveResent
+	f.empty = live == 0 && (others == 0 || f.Short) && !mayHaveResent && !s.holdsLite(f)
 	if live == int64(f.Len()) {
 		f.waste = time.Time{}
 	} else if f.waste.IsZero() {
@@ -130,12 +137,13 @@ func (s *keeper) compact(now time.Time) {
 			f.badIndex.Store(true)
 		}
 		rewritable := !f.Short || s.floor.Load() != nil // versions before RetentionFormat cannot read the result
-		if n == 0 && rewritable && now.After(f.retryAt) && (f.overdue(r, scarce, now) || f.badIndex.Load()) {
+		hasReleasedLite := f.Lite && !s.holdsLite(f)    // the votes count on that space
+		if n == 0 && rewritable && now.After(f.retryAt) && (f.overdue(r, scarce, now) || f.badIndex.Load() || hasReleasedLite) {
 			n = 1
 		}
 		if n > 0 {
 			info := files[i+n-1].Info
-			info.Began, info.From = f.Began, f.From
+			info.Began, info.From, info.Lite = f.Began, f.From, s.holdsLite(f)
 			s.start(&keepJob{Info: info, sources: files[i : i+n], scope: s.scope})
 			return
 		}
@@ -163,7 +171,8 @@ func (s *keeper) mergeable(files []*keptFile, now time.Time) (n int) {
 	first, shortest := files[0], files[0].shortest
 	for _, f := range files[:min(len(files), maxMerged)] {
 		shortest = min(shortest, f.shortest)
-		if first.Short || s.full(f) || bytes > s.segmentBytes() || now.Before(f.retryAt) ||
+		hidesLiteGap := s.holdsLite(f) != s.holdsLite(first) || s.holdsLite(f) && n > 0 && files[n-1].To != f.From
+		if first.Short || hidesLiteGap || s.full(f) || bytes > s.segmentBytes() || now.Before(f.retryAt) ||
 			f.Ended-first.Began > shortest.Milliseconds()/spansPerRetention ||
 			slices.ContainsFunc(s.unreadable, func(u keptName) bool { return first.Segment <= u.segment && u.segment <= f.Segment }) {
 			break
@@ -206,6 +215,8 @@ func (s *keeper) rewrite(job *keepJob) error {
 				t := s.index.Lookup(string(v.Topic()))
 				switch {
 				case t == nil || v.Position() < t.CreatedPos:
+				case message.IsLite(v.QueueID()) && job.scope.keepsLite(f.To):
+					return add(v, true)
 				case !message.IsLite(v.QueueID()) && s.stays(t.Queue(v.QueueID()), v, f, job, started):
 					return add(v, true)
 				case resent && keyOnly(v) && isResent(v):

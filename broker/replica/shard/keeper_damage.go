@@ -92,6 +92,9 @@ func (s *keeper) gap() error {
 	if floor == nil {
 		return nil
 	}
+	if s.lacksLite() && s.log.FirstPos() <= floor.Log {
+		return fmt.Errorf("messages of lite topics before position %d may be missing", s.liteStoredFrom())
+	}
 	var first error
 	count := 0
 	for _, t := range s.index.Topics() {

@@ -200,7 +200,8 @@ func indexKept(f *retained.File, name keptName, beside *queue.Index, known *cata
 			return err
 		}
 	}
-	if err := each(func(v message.View) error { return r.keep(v, !keyOnly(v) || waiting.has(v)) }); err != nil {
+	inQueue := func(v message.View) bool { return !keyOnly(v) || waiting.has(v) || message.IsLite(v.QueueID()) }
+	if err := each(func(v message.View) error { return r.keep(v, inQueue(v)) }); err != nil {
 		return err
 	}
 	return r.seal(name.segment)

@@ -108,7 +108,7 @@ func SalvageRetained(fsys vfs.FS, path string) (saved int, gone []LostRange, err
 	return saved, gone, replaceDamaged(fsys, dir, name, found)
 }
 
-// intactMessages searches b for the messages in rows, and for resent copies, which have no rows. It returns them by position.
+// intactMessages searches b for the messages in rows, and for resent copies and those of lite topics, which have no rows. It returns them by position.
 func intactMessages(b []byte, rows []keptRow) map[int64]message.View {
 	sums, found := map[int64]uint32{}, map[int64]message.View{}
 	for _, r := range rows {
@@ -118,7 +118,8 @@ func intactMessages(b []byte, rows []keptRow) map[int64]message.View {
 		skip := 1
 		if size := int(binary.BigEndian.Uint32(b)); size > 4 && size <= len(b) {
 			if v, err := message.Parse(b[:size]); err == nil && v.BodyIntact() {
-				if sum, ok := sums[v.Position()]; ok && sum == v.EnvelopeSum() || !ok && keyOnly(v) && isResent(v) {
+				hasNoRow := message.IsLite(v.QueueID()) || keyOnly(v) && isResent(v)
+				if sum, ok := sums[v.Position()]; ok && sum == v.EnvelopeSum() || !ok && hasNoRow {
 					found[v.Position()], skip = v, size
 				}
 			}
@@ -148,6 +149,7 @@ func replaceDamaged(fsys vfs.FS, dir string, name keptName, messages map[int64]m
 		To: last.Position() + int64(len(last)), Short: name.revision == 0}
 	if f, err := retained.Open(fsys, path); err == nil {
 		info, _ = f.Info, f.Close()
+		info.Lite = f.Lite && len(messages) == f.Len() // nothing can stand in for a lost message of a lite topic
 	}
 	w, err := retained.Create(fsys, path, info)
 	if err != nil {

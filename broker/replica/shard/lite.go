@@ -29,6 +29,11 @@ type liteTopics struct {
 		ReadAt(p []byte, pos int64) error
 		Message(dst []byte, pos int64, size int) ([]byte, error)
 	}
+	kept interface {
+		liteStart() int64
+		liteSegment(pos int64) uint64
+		lacksLite() bool
+	}
 
 	table *lite.Table
 
@@ -54,8 +59,8 @@ type formingLite struct {
 	messages int
 }
 
-// firstLite caches the oldest retained message of a lite topic. It is valid until that message is deleted.
-type firstLite struct{ offset, pos int64 }
+// firstLite caches the oldest retained message of a lite topic. It is valid while their start is between kept and pos.
+type firstLite struct{ offset, pos, kept int64 }
 
 const (
 	maxFirstLites = 10_000
@@ -218,7 +223,7 @@ func (s *liteTopics) Bounds(parent string, id int32) (first, end, last int64) {
 	if !ok {
 		return 0, 0, 0
 	}
-	kept := s.firstPos(s.log)
+	kept := s.kept.liteStart()
 	switch {
 	case l.BornPos >= kept:
 		return 0, l.End, l.LastMillis
@@ -229,26 +234,32 @@ func (s *liteTopics) Bounds(parent string, id int32) (first, end, last int64) {
 }
 
 // firstOf returns the oldest retained offset of a lite topic that has lost messages to retention.
-// kept is the first position of the log.
+// kept is the position from which they have their messages.
 func (s *liteTopics) firstOf(parent string, l lite.Topic, kept int64) int64 {
 	k := liteQueue{parent, l.ID}
 	s.mu.Lock()
 	known, ok := s.firsts[k]
 	s.mu.Unlock()
+	if known.kept > kept { // it is from before a repair
+		known, ok = firstLite{}, false
+	}
 	if ok && known.pos >= kept {
 		return known.offset
 	}
-	found := firstLite{offset: l.End, pos: l.NewestPos}
+	found := firstLite{l.End, l.NewestPos, kept}
 	for from, to := known.offset, l.End; from < to; {
 		mid := from + (to-from)/2
 		rows, err := s.Rows(nil, parent, l.ID, mid, 1)
+		if errors.Is(err, queue.ErrMissing) { // consumers must wait for the repair, wherever they are
+			return from
+		}
 		if err != nil { // a read at this offset will report the error
 			return mid
 		}
 		if len(rows) == 0 || rows[0].Pos < kept {
 			from = mid + 1
 		} else {
-			to, found = mid, firstLite{mid, rows[0].Pos}
+			to, found = mid, firstLite{mid, rows[0].Pos, kept}
 		}
 	}
 	s.mu.Lock()
@@ -266,10 +277,14 @@ func (s *liteTopics) Rows(dst []queue.Row, parent string, id int32, offset int64
 	if len(all) > len(dst) || offset >= first || n <= 0 || offset < 0 {
 		return all, nil
 	}
-	return s.sealed(dst, parent, id, offset, min(int64(n), first-offset))
+	all, err := s.sealed(dst, parent, id, offset, min(int64(n), first-offset))
+	if err == nil && len(all) == len(dst) && s.kept.lacksLite() {
+		return dst, queue.Gap{From: offset, To: offset + 1}
+	}
+	return all, err
 }
 
-// sealed returns rows from sealed segments. It finds the messages through the sidecars' key index
+// sealed returns rows from sealed segments and retained files. It finds the messages through the sidecars' key index
 // and builds the rows from the messages themselves. Each key covers queue.LiteRun consecutive
 // offsets, and the result ends with that run.
 func (s *liteTopics) sealed(dst []queue.Row, parent string, id int32, offset, n int64) ([]queue.Row, error) {
@@ -277,14 +292,10 @@ func (s *liteTopics) sealed(dst []queue.Row, parent string, id int32, offset, n 
 	if !ok {
 		return dst, nil
 	}
-	seq, err := s.log.SeqAt(l.NewestPos)
-	if err != nil { // retention has deleted all of its messages
-		return dst, nil
-	}
 	e, _ := s.catalog.Topic(parent)
 	var found [queue.LiteRun]queue.Row
 	base := offset - offset%queue.LiteRun
-	err = s.index.FindSealed(parent, queue.LiteKey(id, offset), seq, func(pos int64) (bool, error) {
+	err := s.index.FindSealed(parent, queue.LiteKey(id, offset), s.kept.liteSegment(l.NewestPos), func(pos int64) (bool, error) {
 		if pos < e.CreatedPos {
 			return false, nil
 		}

@@ -310,7 +310,7 @@ func (s *reclaimer) drop(seq, firstIndex uint64, segments int) error {
 	if s.floor.Load() == nil {
 		defer s.keeper.reportUnread(s.firstOffsets())
 	}
-	defer s.deleter.reportLiteRange(s.firstPos(s.log), s.role.serves())
+	defer s.deleter.reportLiteRange(s.keeper.liteStart(), s.role.serves())
 	s.timers.DropBefore(seq)
 	if err := s.index.DropBefore(seq); err != nil {
 		s.opts.Log.Warn("cannot remove old sidecars", "before", seq, "err", err)

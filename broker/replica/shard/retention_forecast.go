@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
@@ -15,7 +14,7 @@ import (
 func (s *Shard) DeletesAt(topic string, stored int64, unfinished bool, now time.Time) int64 {
 	at := s.finishedDeletesAt(topic, stored, now)
 	e, _ := s.catalog.Topic(topic)
-	mayStay := e.KeepFor() == 0 && e.Attributes[catalog.MessageType] != catalog.TypeLite && s.opts.KeepUnfinished > 0
+	mayStay := e.KeepFor() == 0 && s.opts.KeepUnfinished > 0
 	if at == 0 || !unfinished || !mayStay || s.deleter.deletesUnlogged() {
 		return at
 	}

@@ -46,6 +46,8 @@ type vote struct {
 	Keeps    bool  `json:"keeps,omitempty"`
 	Overdue  int64 `json:"overdue,omitempty"`
 	Released int64 `json:"released,omitempty"`
+	// Outgrown is the position before which the work would not fit even if the replicas had the disk to themselves.
+	Outgrown int64 `json:"outgrown,omitempty"`
 }
 
 // releasing returns v with Overdue and Released set even if the replica keeps no unfinished work.
@@ -62,6 +64,7 @@ type keptFiles interface {
 	bytes() int64
 	limited(f *keptFile) bool
 	limitedBytes() int64
+	liteStart() int64
 	unfinishedBytes() int64
 }
 
@@ -74,6 +77,7 @@ type voter struct {
 	disk  interface {
 		low() bool
 		spare() int64
+		foreign() int64
 	}
 	kept          keptFiles
 	archivedBytes func() int64

@@ -20,7 +20,7 @@ func (s *Shard) DeletedEarly() string {
 }
 
 // FirstPos returns the position before which the messages of lite topics have been deleted.
-func (s *Shard) FirstPos() int64 { return s.firstPos(s.log) }
+func (s *Shard) FirstPos() int64 { return s.keeper.liteStart() }
 
 // Expired reports whether retention has deleted v, which may still be on the disk.
 func (s *Shard) Expired(v message.View) bool {

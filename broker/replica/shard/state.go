@@ -87,14 +87,6 @@ type stateTables struct {
 	changed    *Changes
 }
 
-// firstPos returns the position from which the log's messages are readable unless their queue has deleted them.
-func (s *stateTables) firstPos(log *seglog.Log) int64 {
-	if floor := s.floor.Load(); floor != nil {
-		return max(floor.Log, log.FirstPos())
-	}
-	return log.FirstPos()
-}
-
 // applyState records how far the log has been applied.
 type applyState struct {
 	applied       atomic.Uint64
@@ -183,8 +175,8 @@ func (s *Shard) connect() {
 	}
 	s.lites = liteTopics{
 		env: &s.env, stateTables: &s.stateTables,
-		reader: s,
-		table:  lite.New(), forming: map[liteName]*formingLite{}, nextID: map[string]int32{},
+		reader: s, kept: &s.keeper,
+		table: lite.New(), forming: map[liteName]*formingLite{}, nextID: map[string]int32{},
 		firsts: map[liteQueue]firstLite{}, snapshots: map[uint64]*lite.Snapshot{},
 	}
 	s.checkpoints = checkpoints{
@@ -261,7 +253,7 @@ func (s *Shard) connectRetention() {
 	s.deleter = deleter{
 		env: &s.env, stateTables: &s.stateTables, role: &s.raftState, tally: &s.tally, clock: &s.clock,
 		kept: &s.keeper, reporting: &s.reporting, proposer: &s.proposer, reclaimer: &s.reclaimer,
-		born: s.born.Load, hasLiteTopics: func() bool { return s.lites.table.Total() > 0 }, slack: s.slack,
+		born: s.born.Load, lites: s.lites.table, slack: s.slack,
 		jobs: make(chan *plan, 1), warnings: limitlog.New(s.opts.Log, ""),
 	}
 	s.archived = archivePins{env: &s.env, index: s.Archive, read: s.readArchived}

@@ -93,6 +93,12 @@ func (s *tally) anotherSays(condition func(*report) bool) bool {
 func (s *tally) agreedVote() vote {
 	v := agree(func(field func(vote) int64) int64 { return s.majority(func(r *report) int64 { return field(r.Vote) }) })
 	v.Paused = !s.mostSay(func(r *report) bool { return !r.Vote.Paused })
+	// Unfinished work must not fill the smallest disk either, because the group would then depend on all the others.
+	for _, id := range s.members().GetVoters() {
+		if r := s.reports[id]; r != nil {
+			v.Released = max(v.Released, min(r.Vote.Outgrown, v.Log))
+		}
+	}
 	return v
 }
 

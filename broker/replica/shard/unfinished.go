@@ -21,6 +21,8 @@ import (
 type Work interface {
 	// Wants reports whether a consumer group is in use, and still reads a topic.
 	Wants(group, topic string) bool
+	// LiteGroups returns the consumer groups that are bound to a topic of type LITE.
+	LiteGroups(parent string) []string
 	// Resent reports whether the dead letter at an offset has been resent.
 	Resent(q *queue.Queue, offset int64) bool
 }
@@ -40,25 +42,31 @@ func (s *voter) addUnfinished(v *vote, r Retention, log int64, now time.Time) {
 		return
 	}
 	v.Keeps, v.Overdue = true, s.endedBefore(now.Add(-s.opts.KeepUnfinished))
-	v.Released = v.Overdue
 
 	// Unfinished work may take as much space as stays free, so it shrinks while the disk fills, and long before sends are rejected.
 	// Under a size limit it gets only the space that other messages do not use, but at least a little for dead letters.
-	held, free, allowed := s.kept.unfinishedBytes(), s.disk.spare()-2*s.segmentBytes(), int64(everything)
+	free, allowed := s.disk.spare()-2*s.segmentBytes(), int64(everything)
 	if r.Bytes > 0 && s.opts.Offloader == nil {
-		others := s.kept.limitedBytes() - held
+		others := s.kept.limitedBytes() - s.kept.unfinishedBytes()
 		allowed = min(max(r.Bytes-log-others, s.segmentBytes()/4), r.Bytes/2-others)
 	}
-	fits := func() bool { return held <= min(free, allowed) }
+	v.Released = max(v.Overdue, s.fitsFrom(free, allowed))
+	v.Outgrown = s.fitsFrom(free+s.disk.foreign(), everything)
+}
+
+// fitsFrom returns the position from which the unfinished work takes no more than the allowed bytes, and no more than then stay free.
+func (s *voter) fitsFrom(free, allowed int64) (pos int64) {
+	held := s.kept.unfinishedBytes()
 	for _, f := range s.kept.all() {
-		if fits() {
-			return
+		if held <= min(free, allowed) {
+			break
 		}
-		v.Released, held, free = max(v.Released, f.To), held-f.unfinished.Load(), free+f.unfinished.Load()
+		pos, held, free = f.To, held-f.unfinished.Load(), free+f.unfinished.Load()
 	}
-	if !fits() {
-		v.Released = everything
+	if held > min(free, allowed) {
+		return everything
 	}
+	return pos
 }
 
 // endedBefore returns the end of the newest segment or file whose messages were all stored before t, or 0.

@@ -22,7 +22,12 @@ type Floor struct {
 	Letters int64 `json:"letters"`
 	// KeepsRetries records that all replicas can copy the messages of retry topics. It is never cleared.
 	KeepsRetries bool `json:"keepsRetries,omitempty"`
+	// LiteKept is how far before Log the messages of lite topics stay. It is 0 unless KeepsRetries is set.
+	LiteKept int64 `json:"liteKept,omitempty"`
 }
+
+// Lite returns the position before which the messages of lite topics have been deleted.
+func (f Floor) Lite() int64 { return f.Log - f.LiteKept }
 
 // Reason says why messages were deleted.
 type Reason string

@@ -113,6 +113,14 @@ func (t *Table) groupNumber(group string) int32 {
 	return n
 }
 
+// HasGroup reports whether a group has ever committed an offset in a lite topic.
+func (t *Table) HasGroup(group string) bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	_, ok := t.numbers[group]
+	return ok
+}
+
 // DropGroup discards the offsets of a deleted group.
 func (t *Table) DropGroup(group string) {
 	t.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io/fs"
+	"slices"
 	"sort"
 
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -54,34 +55,47 @@ func (w Writer) AddResent(t *Topic, v message.View, originalKey []byte, pos int6
 	}
 }
 
-// FindSealed calls accept with the position of each message that may have the key, newest first, until
-// accept returns false or an error. It searches only the sealed segments up to and including upTo.
+// FindSealed calls accept with the position of each message that may have the key, newest first, until accept returns false or an
+// error. It searches only the sealed segments and retained files up to and including upTo, and can repeat a position.
 func (x *Index) FindSealed(topic string, key []byte, upTo uint64, accept func(pos int64) (more bool, err error)) error {
 	h := keyHash(topicKeySeed(topic), key)
 	x.mu.RLock()
 	segs := x.segments
 	x.mu.RUnlock()
-	last := sort.Search(len(segs), func(i int) bool { return segs[i].seq > upTo })
-	for i := last - 1; i >= 0; i-- {
-		segs[i].mu.RLock()
-		side := segs[i].side
-		segs[i].mu.RUnlock()
+	n := sort.Search(len(segs), func(i int) bool { return segs[i].seq > upTo })
+	more, err := findSealed(segs[:n], h, accept)
+	if !more || err != nil {
+		return err
+	}
+	// A segment is dropped only after its file has been added, so this later list has any that was dropped during the search.
+	x.mu.RLock()
+	segs = slices.Clone(x.retained)
+	x.mu.RUnlock()
+	n = sort.Search(len(segs), func(i int) bool { return segs[i].seq >= upTo }) // a merged file has the number of its last segment
+	_, err = findSealed(segs[:min(n+1, len(segs))], h, accept)
+	return err
+}
+
+func findSealed(segs []*segmentIndex, h uint64, accept func(pos int64) (bool, error)) (more bool, err error) {
+	for _, seg := range slices.Backward(segs) {
+		seg.mu.RLock()
+		side := seg.side
+		seg.mu.RUnlock()
 		if side == nil {
 			continue
 		}
 		positions, err := side.find(h)
 		if errors.Is(err, fs.ErrClosed) {
-			return nil // retention deleted this segment and all older ones
+			break // retention deleted this segment and all older ones
 		}
 		if err != nil {
-			return err
+			return false, err
 		}
-		for n := len(positions) - 1; n >= 0; n-- {
-			more, err := accept(positions[n])
-			if !more || err != nil {
-				return err
+		for _, pos := range slices.Backward(positions) {
+			if more, err := accept(pos); !more || err != nil {
+				return false, err
 			}
 		}
 	}
-	return nil
+	return true, nil
 }

@@ -110,6 +110,18 @@ func (r *Reserve) Room(allocated int64) Room {
 // Spare returns the free space that remains once the reserve is whole.
 func (r *Reserve) Spare() int64 { return r.Room(0)[Sends] }
 
+// Foreign returns the space that other programs and the trail use.
+func (r *Reserve) Foreign() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	total, _, _ := r.disk.Usage(r.dir) // after an error, nothing is known to be used
+	used := total - r.free() - r.size
+	for _, c := range r.claims {
+		used -= c.Bytes
+	}
+	return max(used, 0)
+}
+
 // Lacks returns how much freed space the reserve would take before sends get any.
 func (r *Reserve) Lacks() int64 {
 	r.mu.Lock()

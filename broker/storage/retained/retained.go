@@ -17,6 +17,7 @@ import (
 const (
 	tailMagic       = 0x315450454b525443
 	headerMagic     = 0x325450454b525443
+	liteMagic       = 0x335450454b525443 // replaces headerMagic if Info.Lite is set
 	tableEntryBytes = 16
 	tailBytes       = 40
 	headerBytes     = 64
@@ -51,6 +52,8 @@ type Info struct {
 	From, To     int64  // range of log positions
 	// Short selects the format that versions before 11 can read. It covers one segment, and does not store Began, From or To.
 	Short bool
+	// Lite records that the file has all messages of lite topics in its range, which may be none. It needs the header.
+	Lite bool
 }
 
 // start returns the file offset of the first message.
@@ -123,7 +126,8 @@ func (f *File) describe() (err error) {
 	}
 	number := func(i int) int64 { return int64(le.Uint64(b[8*i:])) }
 	var valid bool
-	if f.Short = len(b) < headerBytes || number(0) != headerMagic; f.Short {
+	f.Lite = len(b) == headerBytes && number(0) == liteMagic
+	if f.Short = len(b) < headerBytes || number(0) != headerMagic && !f.Lite; f.Short {
 		f.end = f.Bytes - tailBytes
 		if err = f.ReadRaw(b[:tailBytes], f.end); err != nil {
 			return err

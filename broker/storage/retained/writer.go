@@ -60,7 +60,11 @@ func (w *Writer) Write() (err error) {
 		w.buffer = le.AppendUint64(append(w.buffer, tail...), uint64(crc32.Update(sum, castagnoli, tail)))
 	}
 	if err = w.flush(); err == nil && !i.Short {
-		header := le.AppendUint32(encode(headerMagic, int64(i.Segment), i.Ended, int64(w.Len()), i.Began, i.From, i.To), sum)
+		magic := int64(headerMagic)
+		if i.Lite {
+			magic = liteMagic
+		}
+		header := le.AppendUint32(encode(magic, int64(i.Segment), i.Ended, int64(w.Len()), i.Began, i.From, i.To), sum)
 		_, err = w.file.WriteAt(le.AppendUint32(header, crc32.Checksum(header, castagnoli)), 0)
 	}
 	if err != nil {

@@ -24,6 +24,7 @@ type Mem struct {
 		durable  map[string]*memNode // directory entries that survive a crash
 		locks    map[string]bool
 		capacity int64
+		foreign  int64
 	}
 }
 
@@ -49,6 +50,13 @@ func (m *Mem) SetCapacity(bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.mu.capacity = bytes
+}
+
+// SetForeign makes a file system with a capacity report a larger size, as if other programs used the given bytes.
+func (m *Mem) SetForeign(bytes int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.mu.foreign = bytes
 }
 
 // Capacity returns the limit that SetCapacity set.
@@ -229,7 +237,7 @@ func (m *Mem) Usage(string) (total, free int64, err error) {
 	if m.mu.capacity == 0 {
 		return 1 << 40, 1 << 40, nil
 	}
-	return m.mu.capacity, m.mu.capacity - m.usedLocked(), nil
+	return m.mu.capacity + m.mu.foreign, m.mu.capacity - m.usedLocked(), nil
 }
 
 func (m *Mem) usedLocked() (sum int64) {
