@@ -7,10 +7,14 @@ import (
 
 	"github.com/contrailmq/contrail/broker/operations/rocketmq"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
 // This file reads which clients an Apache broker admits.
+
+// plainACLConfig is the request GET_BROKER_CLUSTER_ACL_CONFIG of ACL 1.0. Later releases have removed it.
+const plainACLConfig = 54
 
 // accessRisks returns the ways in which Contrail could reject a client of the topics that Apache admits. The brokers' topics must
 // be loaded.
@@ -63,11 +67,13 @@ func (s *server) admission() (a admission, err error) {
 
 // getSecrets is like get for a response that must be encrypted.
 func (s *server) getSecrets(into any, code int32) error {
-	body, err := rocketmq.Request(s.client, code)
+	c, err := rocketmq.ForSecrets(s.client)
 	if err != nil {
-		return err
+		return blocker("unreachable", "server", s.name, "error", err.Error())
 	}
-	return wire.Unmarshal(body, into)
+	encrypted := &server{ctx: s.ctx, name: s.name, client: s.client, idle: []*rpc.Client{&c}}
+	defer encrypted.close()
+	return encrypted.get(into, code)
 }
 
 // readUsers reads ACL 2.0.
@@ -103,7 +109,7 @@ func (s *server) readPlainACL(a *admission) error {
 		GlobalWhiteAddrs   []string
 		PlainAccessConfigs []rocketmq.PlainAccount
 	}
-	if err := s.getSecrets(&acl, rocketmq.PlainACLConfig); err != nil {
+	if err := s.getSecrets(&acl, plainACLConfig); err != nil {
 		return err
 	}
 	rules := rocketmq.PlainRules{UnlimitedAdmins: !s.before("V5_1_1"), ChecksEverySend: s.before("V4_9_4")}

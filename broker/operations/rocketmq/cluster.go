@@ -87,23 +87,21 @@ func (c *Cluster) requestNameServer(code int32) (body []byte, err error) {
 }
 
 // Request sends a request to one of the cluster's servers.
-func (c *Cluster) Request(addr string, code int32) ([]byte, error) {
-	return Request(rpc.Client{Addr: addr, Timeout: admin.DefaultTimeout, As: c.As}, code)
-}
-
-// PlainACLConfig is the request GET_BROKER_CLUSTER_ACL_CONFIG of ACL 1.0. Later releases have removed it.
-const PlainACLConfig = 54
-
-// Request sends a request through a new connection like c. It is encrypted if the response has the users' secrets.
-func Request(c rpc.Client, code int32) (b []byte, err error) {
-	if code == wire.ListUsers || code == PlainACLConfig {
-		if c, err = admin.ForSecrets(c, "start that broker with -Dtls.server.mode=permissive, which is RocketMQ's default"); err != nil {
+func (c *Cluster) Request(addr string, code int32) (b []byte, err error) {
+	client := rpc.Client{Addr: addr, Timeout: admin.DefaultTimeout, As: c.As}
+	if code == wire.ListUsers {
+		if client, err = ForSecrets(client); err != nil {
 			return nil, err
 		}
 	}
-	b, err = admin.DoWith(c, code, nil)
+	b, err = admin.DoWith(client, code, nil)
 	if r, ok := errors.AsType[*admin.BrokerError](err); ok {
-		return nil, &admin.BrokerError{Code: r.Code, Text: fmt.Sprintf("%s rejected the request: %s", c.Addr, r.Text)}
+		return nil, &admin.BrokerError{Code: r.Code, Text: fmt.Sprintf("%s rejected the request: %s", addr, r.Text)}
 	}
 	return b, err
+}
+
+// ForSecrets is admin.ForSecrets for an Apache broker, which reveals its users' secrets to an administrator.
+func ForSecrets(c rpc.Client) (rpc.Client, error) {
+	return admin.ForSecrets(c, "start that broker with -Dtls.server.mode=permissive, which is RocketMQ's default")
 }
