@@ -28,6 +28,10 @@ func (s *snapshot) guardTopic(step *Step, fromFile bool) error {
 		step.NeedsForce = true
 		warn(step, setting.WarnIndexStarts)
 	}
+	evensOut := func(s SettingChange) bool { return s.Name == "permission" && len(s.olds()) > 1 }
+	if !slices.Contains(step.Warnings, setting.WarnKeysMove) && slices.ContainsFunc(step.Settings, evensOut) {
+		warn(step, setting.WarnKeysMove) // it can reopen a broker group that was closed to sends
+	}
 	if !slices.Contains(step.Warnings, setting.WarnKeysMove) {
 		return nil
 	}
