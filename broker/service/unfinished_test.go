@@ -2,6 +2,7 @@ package service
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/broker/service/lite"
@@ -20,6 +22,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/storage/retained"
+	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -370,8 +373,14 @@ func TestALostFileOfLiteTopicsIsNotSkipped(t *testing.T) {
 		s.outlive()
 		s.chat("ann second")
 		s.outlive()
+		if err := shard.VerifyComplete(s.disk, "log", s.Shard().Log()); err != nil {
+			t.Errorf("log verify before the loss: %v", err)
+		}
 		s.disk.Remove("log/" + s.keptFiles(retained.Ext)[0])
 		s.disk.Remove("log/" + s.keptFiles(retained.IndexExt)[0])
+		if err := shard.VerifyComplete(s.disk, "log", s.Shard().Log()); !errors.Is(err, shard.ErrGap) {
+			t.Errorf("log verify: %v", err)
+		}
 		s.restart()
 		time.Sleep(time.Minute)
 		if got, err := s.readChat("ann"); !errors.Is(err, queue.ErrMissing) || s.Shard().MissingMessages() == "" {
@@ -382,15 +391,66 @@ func TestALostFileOfLiteTopicsIsNotSkipped(t *testing.T) {
 
 func TestTheBacklogOfLiteTopicsNeverFillsTheDisk(t *testing.T) {
 	const capacity, size, n = 4 << 20, 20_000, 500
+	for name, beside := range map[string]func(*stalled, int){
+		"disk": func(s *stalled, _ int) { s.disk.SetCapacity(capacity) },
+		"a backup pauses rewrites": func(s *stalled, _ int) {
+			s.disk.SetCapacity(capacity)
+			if inventory, _ := s.Shard().BackupSource().Inventory(); len(inventory.Letters) > 0 {
+				s.Shard().BackupSource().Letters(inventory.Letters[len(inventory.Letters)-1], make([]byte, 8), 0)
+			}
+		},
+		"keepBytes, beside many small messages": func(s *stalled, i int) {
+			if i == 0 {
+				s.change = append(s.change, func(o *core.Options) { o.RetentionBytes = capacity })
+				s.restart()
+			}
+			for range 10 {
+				s.order("small")
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withStalledGroup(t, func(s *stalled) {
+				for i := range n {
+					beside(s, i)
+					s.chat("ann " + strings.Repeat("x", size))
+					time.Sleep(4 * time.Second)
+				}
+				left, err := s.readChat("ann")
+				if kept := len(left) * size; err != nil || kept < capacity/4 || kept > capacity*3/4 || s.Shard().LocalBytes() > capacity {
+					t.Errorf("the newest %d bytes of the backlog are left in %d (%v), want about half of %d", kept, s.Shard().LocalBytes(), err, capacity)
+				}
+			}, func(o *core.Options) { o.KeepUnfinished = 24 * time.Hour })
+		})
+	}
+}
+
+// Some of the expired segments have no message of a lite topic.
+func TestARestoreKeepsTheBacklogOfLiteTopics(t *testing.T) {
 	withStalledGroup(t, func(s *stalled) {
-		s.disk.SetCapacity(capacity)
-		for range n {
-			s.chat("ann " + strings.Repeat("x", size))
-			time.Sleep(4 * time.Second)
+		for _, body := range []string{"ann first", "ann second"} {
+			s.chat(body)
+			s.outlive()
 		}
-		left, err := s.readChat("ann")
-		if kept := len(left) * size; err != nil || kept < capacity/4 || kept > capacity*3/4 {
-			t.Errorf("the newest %d bytes of the backlog are left (%v), want about half of %d", kept, err, capacity)
+		inventory, err := s.Shard().BackupSource().Inventory()
+		if err != nil {
+			t.Fatal(err)
 		}
-	}, func(o *core.Options) { o.KeepUnfinished = 24 * time.Hour })
+		in := shard.RestoreInput{First: inventory.Runs[0], Members: []uint64{1}}
+		in.Checkpoint, _ = vfs.ReadFile(s.disk, "log/checkpoint", 1<<30)
+		in.Entries = func(_ context.Context, f func(seglog.Record) error) error {
+			_, err := s.Shard().Log().ReadThrough(in.First.First, inventory.Applied, 1<<30, f)
+			return err
+		}
+		for _, name := range s.keptFiles(retained.Ext) {
+			in.Letters = append(in.Letters, "log/"+name)
+		}
+		if _, err := shard.Restore(s.t.Context(), shard.Options{FS: s.disk, Dir: "restored", ID: 1, SegmentBytes: 64 << 10}, in); err != nil {
+			t.Fatal(err)
+		}
+		s.Close()
+		s.Service = open(s.t, s.disk, "restored", s.change...)
+		time.Sleep(2 * time.Minute)
+		s.expectChat("ann", "ann first", "ann second")
+	})
 }

@@ -230,6 +230,8 @@ func (c *checkpoint) writeFloor(w *canonicalWriter) {
 		w.numbers(c.Floor.Log, c.Floor.Letters)
 		if c.Floor.KeepsRetries { // earlier checkpoints keep their hashes
 			w.bools(true)
+		}
+		if c.Floor.LiteKept > 0 {
 			w.numbers(c.Floor.LiteKept)
 		}
 	}

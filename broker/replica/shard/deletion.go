@@ -216,7 +216,7 @@ func (s *deleter) apply(d *entry.Deletion, at time.Time, fresh bool) {
 	}
 }
 
-// reportLiteRange reports that lite topics have lost their messages from a position up to FirstPos.
+// reportLiteRange reports that lite topics have lost their messages from a position up to Shard.LiteStart.
 func (s *deleter) reportLiteRange(from int64, leads bool) {
 	if to := s.kept.liteStart(); leads && to > from && s.opts.OnLiteRangeDeleted != nil && s.lites.Total() > 0 {
 		s.opts.OnLiteRangeDeleted(from, to)

@@ -117,5 +117,8 @@ func (s *diskSpace) short() bool { return s.spare() < 3*s.segment }
 // spare returns how many bytes a copy from another replica may take.
 func (s *diskSpace) spare() int64 { return s.reserve.Spare() }
 
-// foreign returns the space that is used by something other than replicas.
-func (s *diskSpace) foreign() int64 { return s.reserve.Foreign() }
+// shares returns the space that is used by something other than replicas, and a quarter of one replica's part of the disk.
+func (s *diskSpace) shares() (foreign, modest int64) {
+	foreign, part := s.reserve.Shares()
+	return foreign, part / 4
+}

@@ -40,34 +40,39 @@ func (f *keptFile) bytesFrom(i int, offset int64) int64 {
 func (s *keeper) inspect(f *keptFile, r Retention, now time.Time) {
 	indexed, live, needed, unfinished := f.index.Orphans, int64(0), int64(0), int64(0)
 	hasRetries, lettersAreDue := false, now.UnixMilli()-f.Ended > r.Letters.Milliseconds() || r.Letters <= r.Age
+	othersBytes := f.Bytes
 	f.shortest = math.MaxInt64
 	for i, span := range f.index.Spans {
-		indexed += span.End - span.First
+		indexed, othersBytes = indexed+span.End-span.First, max(othersBytes-f.bytesFrom(i, span.First), 0)
 		hasRetries = hasRetries || strings.HasPrefix(span.Queue.Topic, message.RetryPrefix)
 		if from := s.liveFrom(span.Queue, f.To, s.scope); from < span.End && !span.Queue.Dead {
 			e, _ := s.catalog.Topic(span.Queue.Topic)
 			live, needed = live+span.End-max(from, span.First), needed+f.bytesFrom(i, from)
 			f.shortest = min(f.shortest, cmp.Or(e.KeepFor(), r.letterAge()))
-			if e.KeepFor() == 0 && (lettersAreDue || !isDead(span.Queue)) && !f.offloaded() {
+			if e.KeepFor() == 0 && (lettersAreDue || !isDead(span.Queue)) {
 				unfinished += f.bytesFrom(i, from)
 			}
 		}
 	}
-	others, keepsLite := int64(f.Len())-indexed, s.scope.keepsLite(f.To) // they may be resent copies, or messages of lite topics
-	othersBytes := others * f.Bytes / int64(max(f.Len(), 1))
-	if keepsLite || s.keepsResent(f.To, s.scope) {
+	others := int64(f.Len()) - indexed // they may be resent copies, or messages of lite topics
+	if others == 0 {
+		othersBytes = 0
+	}
+	if s.scope.keepsLite(f.To) || s.keepsResent(f.To, s.scope) {
 		live, needed = live+others, needed+othersBytes
 	}
-	if s.holdsLite(f) {
-		f.shortest = min(f.shortest, r.letterAge())
+	holdsLite := s.holdsLite(f)
+	if holdsLite {
+		f.shortest, unfinished = min(f.shortest, r.letterAge()), unfinished+othersBytes
 	}
-	if s.holdsLite(f) && !f.offloaded() {
-		unfinished += othersBytes
+	if f.offloaded() {
+		unfinished = 0
 	}
 	f.unfinished.Store(unfinished)
 	f.wasted.Store(max(f.Bytes-needed, 0))
+	f.releasedLite.Store(f.Lite && !holdsLite)
 	mayHaveResent := hasRetries && s.keepsResent(f.To, s.scope) // a rewrite finds them
-	f.empty = live == 0 && (others == 0 || f.Short) && !mayHaveResent && !s.holdsLite(f)
+	f.empty = live == 0 && (others == 0 || f.Short || f.Lite) && !mayHaveResent && !holdsLite
 	if live == int64(f.Len()) {
 		f.waste = time.Time{}
 	} else if f.waste.IsZero() {
@@ -137,8 +142,7 @@ func (s *keeper) compact(now time.Time) {
 			f.badIndex.Store(true)
 		}
 		rewritable := !f.Short || s.floor.Load() != nil // versions before RetentionFormat cannot read the result
-		hasReleasedLite := f.Lite && !s.holdsLite(f)    // the votes count on that space
-		if n == 0 && rewritable && now.After(f.retryAt) && (f.overdue(r, scarce, now) || f.badIndex.Load() || hasReleasedLite) {
+		if n == 0 && rewritable && now.After(f.retryAt) && (f.overdue(r, scarce, now) || f.badIndex.Load() || f.releasedLite.Load()) {
 			n = 1
 		}
 		if n > 0 {

@@ -57,6 +57,8 @@ type keptFile struct {
 	wasted   atomic.Int64 // estimated size of its expired messages
 	// unfinished is the estimated size of the messages that stay only as unfinished work. It is 0 for a file in tiered storage.
 	unfinished atomic.Int64
+	// releasedLite is set once its messages of lite topics have been deleted. It is then rewritten as soon as possible.
+	releasedLite atomic.Bool
 
 	// Used only by the loop.
 	waste    time.Time     // since when it holds expired messages

@@ -60,7 +60,8 @@ func verifyRetained(fsys vfs.FS, path string) RetainedFile {
 	return RetainedFile{Path: path, Messages: f.Len(), Err: errors.Join(f.Verify(), f.Close())}
 }
 
-// LostRange is the offsets [From, To) of a queue, which could not be salvaged.
+// LostRange is the offsets [From, To) of a queue, which could not be salvaged. Without a topic, it is To messages that no index
+// lists: those of lite topics, and resent copies.
 type LostRange struct {
 	Topic    string
 	QueueID  int32
@@ -104,6 +105,12 @@ func SalvageRetained(fsys vfs.FS, path string) (saved int, gone []LostRange, err
 		} else {
 			gone = append(gone, LostRange{r.queue.Topic, r.queue.ID, r.offset, r.offset + 1})
 		}
+	}
+	if f, err := retained.Open(fsys, path); err == nil {
+		if unlisted := f.Len() - len(found); f.Lite && unlisted > 0 {
+			gone = append(gone, LostRange{To: int64(unlisted)})
+		}
+		_ = f.Close()
 	}
 	return saved, gone, replaceDamaged(fsys, dir, name, found)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"slices"
 
@@ -38,6 +39,9 @@ func VerifyComplete(fsys vfs.FS, dir string, log *seglog.Log) error {
 		return fmt.Errorf("cannot check for missing files: %w", err)
 	}
 	var gaps []error
+	if from := liteCoveredFrom(log.FirstPos(), s.keptInfos()); floor.LiteKept > 0 && from > floor.Lite() && log.FirstPos() <= floor.Log {
+		gaps = append(gaps, fmt.Errorf("messages of lite topics before position %d may be missing", from))
+	}
 	for _, t := range s.index.Topics() {
 		for _, q := range t.Queues() {
 			if s.keeper.mustBeComplete(t.Name, floor) {
@@ -49,6 +53,22 @@ func VerifyComplete(fsys vfs.FS, dir string, log *seglog.Log) error {
 		return nil
 	}
 	return fmt.Errorf("%w: %w", ErrGap, errors.Join(gaps...))
+}
+
+// keptInfos yields the descriptions of a stopped replica's readable files, newest first.
+func (s *Shard) keptInfos() iter.Seq[retained.Info] {
+	var all []retained.Info
+	names, _ := s.opts.FS.List(s.opts.Dir) // storedRanges.read has reported any error
+	for _, base := range names {
+		if name, ok := parseKept(base); !ok || base != name.String() {
+			continue
+		}
+		if f, err := retained.Open(s.opts.FS, s.path(base)); err == nil {
+			all, _ = append(all, f.Info), f.Close()
+		}
+	}
+	slices.SortFunc(all, func(a, b retained.Info) int { return cmp.Compare(b.To, a.To) })
+	return slices.Values(all)
 }
 
 // loadBounds restores the topics and the queues' bounds from the checkpoint, and applies the later commands that delete

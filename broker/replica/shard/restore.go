@@ -130,7 +130,7 @@ func (m *restorer) makeLetters() error {
 		if err == nil {
 			err = w.Write()
 		}
-		if err == nil && w.Len() > 0 {
+		if coversLite := info.Lite && info.From < info.To; err == nil && (w.Len() > 0 || coversLite) {
 			err = w.Finish()
 		} else {
 			err = errors.Join(err, w.Abandon())

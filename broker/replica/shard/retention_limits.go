@@ -46,7 +46,7 @@ type vote struct {
 	Keeps    bool  `json:"keeps,omitempty"`
 	Overdue  int64 `json:"overdue,omitempty"`
 	Released int64 `json:"released,omitempty"`
-	// Outgrown is the position before which the work would not fit even if the replicas had the disk to themselves.
+	// Outgrown is the position before which the work is too much for this disk, whatever other programs store there.
 	Outgrown int64 `json:"outgrown,omitempty"`
 }
 
@@ -77,7 +77,7 @@ type voter struct {
 	disk  interface {
 		low() bool
 		spare() int64
-		foreign() int64
+		shares() (foreign, modest int64)
 	}
 	kept          keptFiles
 	archivedBytes func() int64

@@ -38,7 +38,7 @@ func (s *Shard) PreviewRetention(now time.Time, voters ...Retention) Expiry {
 			e.Bytes += f.bytesFrom(i, min(span.Queue.Expired(), span.End)) - f.bytesFrom(i, min(p.first(span.Queue), span.End))
 		}
 	}
-	e.LiteTopics = p.floor != nil && p.floor.Lite() > s.FirstPos() && s.lites.table.Total() > 0
+	e.LiteTopics = p.floor != nil && p.floor.Lite() > s.LiteStart() && s.lites.table.Total() > 0
 	e.Messages, e.Unread = p.totals()
 	return e
 }

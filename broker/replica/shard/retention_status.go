@@ -19,8 +19,8 @@ func (s *Shard) DeletedEarly() string {
 	return ""
 }
 
-// FirstPos returns the position before which the messages of lite topics have been deleted.
-func (s *Shard) FirstPos() int64 { return s.keeper.liteStart() }
+// LiteStart returns the position before which the messages of lite topics have been deleted.
+func (s *Shard) LiteStart() int64 { return s.keeper.liteStart() }
 
 // Expired reports whether retention has deleted v, which may still be on the disk.
 func (s *Shard) Expired(v message.View) bool {
@@ -28,7 +28,7 @@ func (s *Shard) Expired(v message.View) bool {
 		return false
 	}
 	if message.IsLite(v.QueueID()) {
-		return v.Position() < s.FirstPos()
+		return v.Position() < s.LiteStart()
 	}
 	t := s.index.Lookup(string(v.Topic()))
 	if t == nil {

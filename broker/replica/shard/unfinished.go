@@ -46,12 +46,19 @@ func (s *voter) addUnfinished(v *vote, r Retention, log int64, now time.Time) {
 	// Unfinished work may take as much space as stays free, so it shrinks while the disk fills, and long before sends are rejected.
 	// Under a size limit it gets only the space that other messages do not use, but at least a little for dead letters.
 	free, allowed := s.disk.spare()-2*s.segmentBytes(), int64(everything)
+	for _, f := range s.kept.all() {
+		if f.releasedLite.Load() && !f.offloaded() {
+			free += f.wasted.Load()
+		}
+	}
 	if r.Bytes > 0 && s.opts.Offloader == nil {
 		others := s.kept.limitedBytes() - s.kept.unfinishedBytes()
 		allowed = min(max(r.Bytes-log-others, s.segmentBytes()/4), r.Bytes/2-others)
 	}
 	v.Released = max(v.Overdue, s.fitsFrom(free, allowed))
-	v.Outgrown = s.fitsFrom(free+s.disk.foreign(), everything)
+	// One replica's word must not cost more than is needed if something else fills its disk, so a modest amount always stays.
+	foreign, modest := s.disk.shares()
+	v.Outgrown = min(s.fitsFrom(free+foreign, everything), s.fitsFrom(everything/2, modest))
 }
 
 // fitsFrom returns the position from which the unfinished work takes no more than the allowed bytes, and no more than then stay free.

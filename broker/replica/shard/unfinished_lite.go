@@ -2,13 +2,16 @@ package shard
 
 import (
 	"errors"
+	"iter"
 	"slices"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/lite"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -24,20 +27,32 @@ func (p *plan) firstUnfinishedLite(limit int64) int64 {
 	if !p.keepsRetries || p.s.opts.Work == nil || p.s.opts.Bug.Is(inject.DropLiteBacklog) {
 		return limit
 	}
-	from, lookups := min(max(p.s.kept.liteStart(), p.Released), limit), 0
+	from, lookups := p.s.kept.liteStart(), 0
+	if old := p.s.floor.Load(); old != nil { // this replica may have freed more than the others
+		from = old.Lite()
+	}
+	from = min(max(from, p.Released), limit)
+	if from == limit || p.s.lites.Total() == 0 {
+		return limit
+	}
+	snapshot := p.s.lites.Snapshot()
 	for parent := range p.s.lites.Parents() {
 		t := p.s.index.Lookup(parent)
-		if t == nil || from == limit {
+		groups := slices.DeleteFunc(p.s.opts.Work.LiteGroups(parent), func(g string) bool { return !p.wants(g, parent) })
+		if t == nil || len(groups) == 0 {
 			continue
 		}
-		groups := slices.DeleteFunc(p.s.opts.Work.LiteGroups(parent), func(g string) bool { return !p.wants(g, parent) })
-		for l, offsets := range p.s.lites.Snapshot().Oldest(parent) {
+		for l, offsets := range snapshot.Oldest(parent) {
 			next := nextUnconsumed(l, offsets, groups)
 			switch {
 			case next >= l.End || l.NewestPos < from || l.BornPos >= limit:
 			case next == 0 && l.BornPos >= from:
 				limit = l.BornPos
+			case next == l.End-1:
+				limit = min(limit, l.NewestPos)
 			case lookups == maxLiteLookups:
+				p.s.warnings.Warn("lite", time.Hour, "too many lite topics have a backlog to find its start; their consumed messages stay too",
+					"limit", maxLiteLookups)
 				return from
 			default:
 				lookups++
@@ -95,8 +110,18 @@ func (s *keeper) liteStart() int64 {
 
 // liteStoredFrom returns the position from which this replica has all messages of lite topics.
 func (s *keeper) liteStoredFrom() int64 {
-	from := s.log.FirstPos()
-	for _, f := range slices.Backward(s.all()) {
+	return liteCoveredFrom(s.log.FirstPos(), func(yield func(retained.Info) bool) {
+		for _, f := range slices.Backward(s.all()) {
+			if !yield(f.Info) {
+				return
+			}
+		}
+	})
+}
+
+// liteCoveredFrom extends the start of a log back through those files, newest first, that have all messages of lite topics.
+func liteCoveredFrom(from int64, files iter.Seq[retained.Info]) int64 {
+	for f := range files {
 		if f.Lite && f.To >= from {
 			from = min(from, f.From)
 		}

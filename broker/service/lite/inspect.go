@@ -124,7 +124,7 @@ func (s *Service) Lag(group, parent, liteTopic string) (Lag, bool) {
 
 // first returns the offset of a lite topic's first message that retention has not deleted.
 func (s *Service) first(parent string, l lite.Topic) int64 {
-	kept := s.store.Shard.FirstPos()
+	kept := s.store.Shard.LiteStart()
 	t := s.store.Index.Lookup(parent)
 	switch {
 	case l.NewestPos < kept:
@@ -206,7 +206,7 @@ func (s *Service) CachedLags(group, parent string) Lags {
 // Lags returns a group's backlog in the lite topics of parent that it has consumed or subscribes
 // to, with up to top entries in each list. It scans all lite topics of parent.
 func (s *Service) Lags(group, parent string, top int) (all Lags) {
-	looked, kept := 0, s.store.Shard.FirstPos()
+	looked, kept := 0, s.store.Shard.LiteStart()
 	for l, offsets := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
 		at := slices.IndexFunc(offsets, func(p lite.ConsumerOffset) bool { return p.Group == group })
 		consumed, micros := int64(0), int64(0)
@@ -305,7 +305,7 @@ func (s *Service) Parent(name string) (catalog.Topic, *core.Error) {
 // no group reads. Unlike Lags, it includes a wildcard group whose consumers are offline.
 func (s *Service) Unconsumed(parent string) (byGroup map[string]int64, unread int64) {
 	byGroup = map[string]int64{}
-	groups, kept := s.Groups(parent), s.store.Shard.FirstPos()
+	groups, kept := s.Groups(parent), s.store.Shard.LiteStart()
 	for l, offsets := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
 		if l.NewestPos < kept {
 			continue

@@ -110,8 +110,8 @@ func (r *Reserve) Room(allocated int64) Room {
 // Spare returns the free space that remains once the reserve is whole.
 func (r *Reserve) Spare() int64 { return r.Room(0)[Sends] }
 
-// Foreign returns the space that other programs and the trail use.
-func (r *Reserve) Foreign() int64 {
+// Shares returns the space that other programs and the trail use, and the size of the disk divided by the number of its replicas.
+func (r *Reserve) Shares() (foreign, part int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	total, _, _ := r.disk.Usage(r.dir) // after an error, nothing is known to be used
@@ -119,7 +119,7 @@ func (r *Reserve) Foreign() int64 {
 	for _, c := range r.claims {
 		used -= c.Bytes
 	}
-	return max(used, 0)
+	return max(used, 0), total / int64(max(len(r.claims), 1))
 }
 
 // Lacks returns how much freed space the reserve would take before sends get any.

@@ -72,6 +72,11 @@ func salvageRetained(out io.Writer, dir string) error {
 		}
 		fmt.Fprintf(out, "%s: saved %s\n", f.Path, format.Plural(saved, "message"))
 		for _, r := range lost {
+			if r.Topic == "" {
+				fmt.Fprintf(out, "  lost up to %s of lite topics; a group that reaches one waits there until you reset its offset\n",
+					format.Plural(r.To, "message"))
+				continue
+			}
 			fmt.Fprintf(out, "  lost offsets %d to %d in queue %d of %s; when a group reaches them, contrail cluster status shows how to skip them\n",
 				r.From, r.To-1, r.QueueID, r.Topic)
 		}
