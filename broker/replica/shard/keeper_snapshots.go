@@ -19,6 +19,13 @@ func (s *keeper) list() (out []manifestFile, err error) {
 	if missing := s.missing.Load(); missing != nil {
 		return nil, *missing
 	}
+	// A replica that has just started can be elected before it has looked for gaps. The wait is limited, because its state may only be
+	// behind its files, and catching up may need this snapshot.
+	if s.ticks <= 2*maxReportAge {
+		if err := s.gap(); err != nil {
+			return nil, err
+		}
+	}
 	for _, f := range s.settled() {
 		out = append(out, manifestFile{f.name.String(), f.Bytes})
 	}
