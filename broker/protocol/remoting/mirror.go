@@ -27,7 +27,7 @@ const (
 	mirrorPause    = 500 * time.Millisecond // least time between attempts to connect
 	maxReplayAge   = time.Minute            // an older heartbeat is no evidence that the client is alive
 	maxMirrorBytes = 4 << 20                // total size of the requests that one mirror keeps
-	mirrorBytes    = 16 << 10               // approximate memory of a mirror without its requests
+	mirrorBytes    = 32 << 10               // approximate memory of a mirror with its TLS state, but without its requests
 )
 
 // A mirror is an external client's connection to one other replica. One goroutine connects and writes, and another reads.
