@@ -7,7 +7,6 @@ import (
 
 	"github.com/contrailmq/contrail/broker/operations/rocketmq"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
@@ -65,21 +64,10 @@ func (s *server) admission() (a admission, err error) {
 	return a, err
 }
 
-// getSecrets is like get for a response that must be encrypted.
-func (s *server) getSecrets(into any, code int32) error {
-	c, err := rocketmq.ForSecrets(s.client)
-	if err != nil {
-		return blocker("unreachable", "server", s.name, "error", err.Error())
-	}
-	encrypted := &server{ctx: s.ctx, name: s.name, client: s.client, idle: []*rpc.Client{&c}}
-	defer encrypted.close()
-	return encrypted.get(into, code)
-}
-
 // readUsers reads ACL 2.0.
 func (s *server) readUsers(a *admission, config map[string]string) error {
 	var users []struct{ Username, Password, UserType, UserStatus string }
-	if err := s.getSecrets(&users, wire.ListUsers); err != nil {
+	if err := s.get(&users, wire.ListUsers); err != nil {
 		return err
 	}
 	body, err := s.request(wire.ListACLs)
@@ -109,7 +97,7 @@ func (s *server) readPlainACL(a *admission) error {
 		GlobalWhiteAddrs   []string
 		PlainAccessConfigs []rocketmq.PlainAccount
 	}
-	if err := s.getSecrets(&acl, plainACLConfig); err != nil {
+	if err := s.get(&acl, plainACLConfig); err != nil {
 		return err
 	}
 	rules := rocketmq.PlainRules{UnlimitedAdmins: !s.before("V5_1_1"), ChecksEverySend: s.before("V4_9_4")}

@@ -34,6 +34,8 @@ type server struct {
 	client rpc.Client               // template for connections; without an address if the broker has no master
 	topics map[string]catalog.Topic // filled by loadTopics
 
+	hasSecrets bool // it is an Apache broker with access control, whose users and settings must be read over TLS
+
 	version atomic.Int32 // of the latest response
 
 	mu   sync.Mutex
@@ -66,12 +68,10 @@ func (s *server) try(code int32, body []byte, pairs []any) (r response, err erro
 	for pair := range slices.Chunk(pairs, 2) {
 		fields = append(fields, rpc.Field{Name: pair[0].(string), Value: fmt.Sprint(pair[1])})
 	}
-	c := new(s.client)
-	s.mu.Lock()
-	if n := len(s.idle) - 1; n >= 0 {
-		c, s.idle = s.idle[n], s.idle[:n]
+	c, err := s.connection(code)
+	if err != nil {
+		return r, blocker("unreachable", "server", s.name, "error", err.Error())
 	}
-	s.mu.Unlock()
 	f, err := c.Do(code, fields, body)
 	if err != nil {
 		s.close() // the other connections are probably broken too
@@ -88,6 +88,24 @@ func (s *server) try(code int32, body []byte, pairs []any) (r response, err erro
 	defer s.mu.Unlock()
 	s.idle = append(s.idle, c)
 	return r, err
+}
+
+// connection returns a connection for a request, which is idle or new.
+func (s *server) connection(code int32) (*rpc.Client, error) {
+	needsTLS := s.hasSecrets && (code == wire.BrokerConfig || code == wire.ListUsers || code == plainACLConfig)
+	s.mu.Lock()
+	if i := slices.IndexFunc(s.idle, func(c *rpc.Client) bool { return !needsTLS || c.TLS != nil }); i >= 0 {
+		defer s.mu.Unlock()
+		c := s.idle[i]
+		s.idle = slices.Delete(s.idle, i, i+1)
+		return c, nil
+	}
+	s.mu.Unlock()
+	if !needsTLS {
+		return new(s.client), nil
+	}
+	c, err := rocketmq.ForSecrets(s.client)
+	return &c, err
 }
 
 func (s *server) close() {

@@ -47,7 +47,7 @@ func (s *session) connect() (err error) {
 		as = wire.Credentials{AccessKey: s.src.AccessKey, SecretKey: secret}
 	}
 	apache := func(name, addr string) *server {
-		return &server{ctx: s.ctx, name: name, client: rpc.Client{Addr: addr, Timeout: requestTimeout, As: as}}
+		return &server{ctx: s.ctx, name: name, client: rpc.Client{Addr: addr, Timeout: requestTimeout, As: as}, hasSecrets: as != nil}
 	}
 	if s.advertised, err = s.Own.Cluster(); err != nil {
 		return err

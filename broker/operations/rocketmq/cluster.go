@@ -89,7 +89,7 @@ func (c *Cluster) requestNameServer(code int32) (body []byte, err error) {
 // Request sends a request to one of the cluster's servers.
 func (c *Cluster) Request(addr string, code int32) (b []byte, err error) {
 	client := rpc.Client{Addr: addr, Timeout: admin.DefaultTimeout, As: c.As}
-	if code == wire.ListUsers {
+	if hasSecrets := code == wire.ListUsers || code == wire.BrokerConfig && c.As != nil; hasSecrets {
 		if client, err = ForSecrets(client); err != nil {
 			return nil, err
 		}
@@ -101,7 +101,7 @@ func (c *Cluster) Request(addr string, code int32) (b []byte, err error) {
 	return b, err
 }
 
-// ForSecrets is admin.ForSecrets for an Apache broker, which reveals its users' secrets to an administrator.
+// ForSecrets is admin.ForSecrets for an Apache broker, whose users and settings include secrets if it has access control.
 func ForSecrets(c rpc.Client) (rpc.Client, error) {
 	return admin.ForSecrets(c, "start that broker with -Dtls.server.mode=permissive, which is RocketMQ's default")
 }

@@ -25,11 +25,14 @@ func TestSecretsAreNotRequestedInPlainText(t *testing.T) {
 	}()
 	_, port, _ := net.SplitHostPort(l.Addr().String())
 	const tlsHandshake = 0x16
-	_, err = new(Cluster).Request("0.0.0.0:"+port, wire.ListUsers) // reaches this machine, but is not a loopback address
-	if err == nil || !strings.Contains(err.Error(), "tls.server.mode") {
-		t.Fatal(err)
-	}
-	if first := <-firstBytes; first != tlsHandshake || len(firstBytes) > 0 {
-		t.Errorf("the request began with the byte %#x, and %d more connections followed", first, len(firstBytes))
+	source := Cluster{As: wire.Credentials{AccessKey: "admin", SecretKey: "secret"}}
+	for _, code := range []int32{wire.ListUsers, wire.BrokerConfig} {
+		_, err = source.Request("0.0.0.0:"+port, code) // reaches this machine, but is not a loopback address
+		if err == nil || !strings.Contains(err.Error(), "tls.server.mode") {
+			t.Fatalf("request %d: %v", code, err)
+		}
+		if first := <-firstBytes; first != tlsHandshake || len(firstBytes) > 0 {
+			t.Errorf("request %d began with the byte %#x, and %d more connections followed", code, first, len(firstBytes))
+		}
 	}
 }
