@@ -113,7 +113,11 @@ func (s *Service) CheckOrder(t *catalog.Topic) *core.Error {
 	if len(risks) == 0 {
 		return nil
 	}
-	return core.Reject(core.CodeInvalidParameter, "topic[%s]: %s, or use contrail topic set with --force", t.Name, inspect.DescribeOrderRisks(risks))
+	otherwise := "use contrail topic set with --force"
+	if exists && old.WriteQueues == t.WriteQueues {
+		otherwise = "change all broker groups together with contrail topic set --permission"
+	}
+	return core.Reject(core.CodeInvalidParameter, "topic[%s]: %s, or %s", t.Name, inspect.DescribeOrderRisks(risks), otherwise)
 }
 
 // AutomaticTopics returns the topics that a send has created in this broker group, and that no consumer group reads here.

@@ -8,5 +8,5 @@ import (
 // addWritePerm handles ADD_WRITE_PERM_OF_BROKER, which undoes wipeWritePerm. The response has the
 // number of affected topics.
 func (s *Server) addWritePerm(c *rpc.Call, f *wire.Frame) {
-	s.writePerm(c, f.String("brokerName"), true, "addTopicCount", "force it by restarting this name server's node")
+	s.writePerm(c, f.String("brokerName"), true, "addTopicCount")
 }

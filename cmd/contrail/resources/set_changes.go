@@ -85,4 +85,4 @@ func describeProgress(c *api.ResourceChange) string {
 }
 
 // ForceUsage describes the flag that allows a risky change of a topic.
-const ForceUsage = "allow a change of type that rejects producers, and a keepFor that deletes stored messages or removes a longer retention"
+const ForceUsage = "allow a change that rejects producers by their type, deletes stored messages, removes a longer retention or breaks the order of keys"
