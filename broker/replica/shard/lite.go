@@ -28,6 +28,7 @@ type liteTopics struct {
 	reader interface {
 		ReadAt(p []byte, pos int64) error
 		Message(dst []byte, pos int64, size int) ([]byte, error)
+		Retained(pos int64) (message.View, error)
 	}
 	kept interface {
 		liteStart() int64
@@ -327,6 +328,9 @@ func (s *liteTopics) sealed(dst []queue.Row, parent string, id int32, offset, n 
 
 // messageAt reads the message at a position obtained from the index.
 func (s *liteTopics) messageAt(pos int64) (message.View, error) {
+	if pos < s.log.FirstPos() { // a damaged name or offset would look like another message, so the whole one must be verified
+		return s.reader.Retained(pos)
+	}
 	var head [4]byte
 	if err := s.reader.ReadAt(head[:], pos); err != nil {
 		return nil, err
