@@ -215,7 +215,7 @@ func userSubject(c *conn, f *wire.Frame) []auditSubject {
 				return nil
 			}
 			policies, defaults := u.Policies, u.Defaults
-			u.Policies, u.Defaults = nil, nil
+			u.Policies, u.Defaults, u.Epoch = nil, nil, ""
 			values := audit.ValuesOf(u)
 			for i, p := range slices.Concat(policies, defaults) {
 				values.AddPolicy(p.Resource, p.String(), i >= len(policies))
