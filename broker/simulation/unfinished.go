@@ -42,7 +42,7 @@ type unfinished struct {
 
 	committed map[string]int64 // the slow group's offsets, by topic
 	handled   shard.Handled
-	storedAt  map[queueKey][]int64 // when each message was committed, in true time
+	storedAt  map[queueKey][]int64 // when each message was committed by the slowest clock except the odd one, in Unix ms
 	born      map[string]int64     // for each new group, the end of newsTopic at its creation
 	groups    []string
 }
@@ -210,11 +210,10 @@ func (s *unfinished) key(topic string, id int32) queueKey {
 	return queueKey{topic, s.w.truth.created(topic), id}
 }
 
-// isOverdue reports whether a message is too old to stay, in truth or by the clocks. A replica measures the age on its own clock alone,
-// so it is right even if the message's timestamp is from a clock that is ahead.
+// isOverdue reports whether a message is too old to stay by the clocks. A segment's age counts from the clock of the replica that wrote it,
+// which need not be the leader that gave the message its timestamp.
 func (s *unfinished) isOverdue(q queueKey, offset int64) bool {
-	elapsed := time.Duration(s.w.now-s.storedAt[q][offset]) * time.Microsecond
-	return max(elapsed, s.w.ageOf(s.w.deletions.stored[q][offset])) >= s.keepFor
+	return s.w.ageOf(s.storedAt[q][offset]) >= s.keepFor
 }
 
 // mayDelete reports whether a deletion is allowed.
@@ -262,7 +261,13 @@ func (s *unfinished) final() {
 
 func (s *unfinished) message(_ string, v message.View) (bool, error) {
 	q := s.key(string(v.Topic()), v.QueueID())
-	s.storedAt[q] = append(s.storedAt[q], s.w.now)
+	at := v.StoreTime()
+	for _, m := range s.w.members {
+		if m.id != s.w.mix.odd && !m.gone {
+			at = min(at, epoch.Add(time.Duration(s.w.now+m.skew)*time.Microsecond).UnixMilli())
+		}
+	}
+	s.storedAt[q] = append(s.storedAt[q], at)
 	if string(v.Topic()) == notesTopic {
 		s.lite.add(v)
 	}
