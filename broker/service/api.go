@@ -86,9 +86,6 @@ type PullRequest struct {
 	// ByClient disables filtering on the broker, because the client filters by tag itself.
 	// Subscription then holds the client's last known expression, for reporting only.
 	ByClient bool
-	// OwnTags is the client's own filter expression. It is set only if another consumer has since given the group a
-	// different expression, which is then in Subscription.
-	OwnTags string
 	// Exact makes the broker compare the tags themselves and not only their hashes. It is for clients that do not
 	// check the tags of the messages they receive.
 	Exact bool

@@ -79,6 +79,11 @@ func (s *Offsets) MaxFor(c *core.Client, topic string, queueID int32) (int64, *c
 // QueryFor is like Query for a client's request, with which a consumer starts on a queue.
 func (s *Offsets) QueryFor(c *core.Client, group, topic string, queueID int32, setZeroIfNotFound bool) (int64, *core.Error) {
 	at, err := s.Query(group, topic, queueID, setZeroIfNotFound)
+	if err == nil && c != nil {
+		if low, isShared := s.tellShared(c, offset.Key{Group: group, Topic: topic, QueueID: queueID}); isShared {
+			at = low
+		}
+	}
 	g := s.guard(c)
 	if g == nil || len(group) > GroupMax {
 		return at, err
@@ -94,9 +99,13 @@ func (s *Offsets) QueryFor(c *core.Client, group, topic string, queueID int32, s
 
 // CommitFrom is like Commit for an offset that a client has sent. It rejects one that may come from before a fork.
 func (s *Offsets) CommitFrom(c *core.Client, o entry.Offset, done func(*core.Error)) {
-	if s.mayCommit(c, &o, done != nil) {
+	switch mayCommit := s.mayCommit(c, &o, done != nil); {
+	case mayCommit && !s.commitShared(&o, done != nil):
 		s.Commit(o, done)
-	} else if done != nil {
+	case done == nil:
+	case mayCommit:
+		done(nil)
+	default:
 		done(core.Reject(core.CodeInvalidParameter, "offset %d of group [%s] in %s queue %d may be from before a promotion or a restore; "+
 			"use contrail group reset-offset to skip messages", o.Offset, o.Group, o.Topic, o.QueueID))
 	}

@@ -20,6 +20,7 @@ type Offsets struct {
 	resets  resets
 	missing missingOffsets
 	rewinds rewinds
+	shares  shares
 	forks   forkSaver
 }
 
@@ -74,7 +75,7 @@ func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
 		}
 		return
 	}
-	if offset.IsReset(o.Client) || o.IsInitial() {
+	if offset.IsReset(o.Client) || o.IsInitial() || o.Client == offset.Shared {
 		o.Client = "client " + o.Client
 	}
 	if o.AtMicros == 0 {

@@ -68,6 +68,9 @@ func (s *Service) Pull(req *PullRequest, done func(*PullResult)) {
 		done(&PullResult{Code: core.CodePullRetryImmediately, Remark: pullNoMatch, NextBegin: start, MinOffset: first, MaxOffset: end})
 		return
 	}
+	if q := s.sharedFor(p); q != nil { // before this pull replaces the latest, from which a new share inherits
+		s.Offsets.unlock(q)
+	}
 	s.pulled(p)
 	if s.offloaded(p) || p.verdict.Action == fork.Move { // both must wait for I/O
 		s.polls.fetch(p)
@@ -201,7 +204,7 @@ func (s *Service) try(p *pull) *PullResult {
 		return r
 	}
 	switch {
-	case s.Offsets.leavesToLeader(p):
+	case s.Offsets.leavesToLeader(p), s.mustAwaitLeader(p):
 		if lostLeadership := !p.req.Follower; lostLeadership {
 			p.due = true // the client's next pull is relayed
 		}
@@ -230,6 +233,9 @@ func (s *Service) try(p *pull) *PullResult {
 		}
 		return r
 	}
+	if q := s.sharedFor(p); q != nil {
+		return s.tryShared(p, q, r)
+	}
 	if p.Next < end {
 		start, next, filtered, skipped := time.Now(), p.Next, p.Filtered, p.Skipped
 		err := s.scan(p, &r.Run)
@@ -243,21 +249,7 @@ func (s *Service) try(p *pull) *PullResult {
 			}
 		}
 		if err != nil {
-			s.store.Opts.Log.Error("pull failed", "topic", p.req.Topic, "queue", p.req.QueueID, "offset", p.Next,
-				"err", err)
-			r.Release()
-			if !p.req.Peek {
-				s.store.LastPulls.Finish(p.key(), 0, inspect.ReadFailed)
-			}
-			if !p.req.Peek && p.req.Group != ToolsGroup {
-				s.store.NoteReadError(p.req.Group, p.Queue, err)
-			}
-			remark := "the broker could not read the messages; see its log"
-			if s.offloaded(p) {
-				remark = "the broker could not read the messages from tiered storage (log.store); see its log"
-			}
-			return &PullResult{Code: core.CodeSystemError, Remark: remark,
-				MinOffset: from, MaxOffset: end, NextBegin: p.req.Offset}
+			return s.readFailed(p, r, err)
 		}
 		if r.Messages > 0 {
 			r.Code, r.Remark, r.NextBegin = core.CodeSuccess, pullFound, p.Next
@@ -277,6 +269,23 @@ func (s *Service) try(p *pull) *PullResult {
 		s.delivered(p, r)                                             // record the messages that were filtered out
 	}
 	return r
+}
+
+// readFailed returns the response to a pull that cannot read the message at p.Next.
+func (s *Service) readFailed(p *pull, r *PullResult, err error) *PullResult {
+	s.store.Opts.Log.Error("pull failed", "topic", p.req.Topic, "queue", p.req.QueueID, "offset", p.Next, "err", err)
+	r.Release()
+	if !p.req.Peek {
+		s.store.LastPulls.Finish(p.key(), 0, inspect.ReadFailed)
+	}
+	if !p.req.Peek && p.req.Group != ToolsGroup {
+		s.store.NoteReadError(p.req.Group, p.Queue, err)
+	}
+	remark := "the broker could not read the messages; see its log"
+	if s.offloaded(p) {
+		remark = "the broker could not read the messages from tiered storage (log.store); see its log"
+	}
+	return &PullResult{Code: core.CodeSystemError, Remark: remark, MinOffset: r.MinOffset, MaxOffset: r.MaxOffset, NextBegin: p.req.Offset}
 }
 
 // ToolsGroup is the consumer group with which mqadmin, the dashboard and "contrail consume" browse messages.
@@ -337,7 +346,7 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 	if p.Next == p.start {
 		return
 	}
-	subscription := message.JoinFilters(p.req.Subscription, p.req.OwnTags)
+	subscription := p.req.Subscription
 	if p.req.ByClient {
 		subscription = message.ByClient + subscription
 	}
@@ -350,12 +359,9 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 	})
 }
 
-// clientTags returns the value of Delivery.ClientTags. The broker compares only hashes, and may have used another consumer's tags.
+// clientTags returns the value of Delivery.ClientTags. The broker compares only hashes.
 func (p *pull) clientTags() string {
-	switch {
-	case p.req.OwnTags != "":
-		return p.req.OwnTags
-	case p.req.ExpressionType == core.ExpressionSQL && !p.req.ByClient:
+	if p.req.ExpressionType == core.ExpressionSQL && !p.req.ByClient {
 		return ""
 	}
 	return p.req.Subscription
@@ -363,11 +369,7 @@ func (p *pull) clientTags() string {
 
 func (s *Service) pulled(p *pull) {
 	if !p.req.Peek {
-		last := core.LastPull{Client: p.identity.ClientID, Offset: p.req.Offset, Millis: time.Now().UnixMilli()}
-		if p.req.OwnTags == "" { // otherwise the consumers disagree
-			last.Filter = p.Filter
-		}
-		s.store.RecordPull(p.key(), last)
+		s.store.RecordPull(p.key(), core.LastPull{Client: p.identity.ClientID, Offset: p.req.Offset, Millis: time.Now().UnixMilli(), Filter: p.Filter})
 		s.noteBroadcast(p, p.req.Offset)
 		if pulling := s.store.Opts.Pulling; pulling != nil {
 			pulling(p.req.Group, p.req.Topic, p.req.QueueID, p.req.Offset)

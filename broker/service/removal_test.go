@@ -276,7 +276,7 @@ func TestRemovalIgnoresTagsThatAGroupRejects(t *testing.T) {
 		"all tags":             {pulls{{Subscription: "*"}}, "", "unconsumed:3"},
 		"the tags changed":     {pulls{{Subscription: "B"}, {Subscription: "C"}, {Subscription: "C"}}, "", "unconsumed:3"},
 		"the queues disagree":  {pulls{{Subscription: "C"}, {Subscription: "B", QueueID: 1}}, "", "unconsumed:3"},
-		"a consumer disagrees": {pulls{{Subscription: "C", OwnTags: "B"}}, "", "unconsumed:3"},
+		"a consumer disagrees": {pulls{{Subscription: "C"}, {Subscription: "B"}}, "", "unconsumed:3"},
 		"its settings differ":  {pulls{{Subscription: "C"}}, "B", "unconsumed:3"},
 		"the client filters":   {pulls{{Subscription: "C", ByClient: true}}, "", "unconsumed:3"},
 	} {

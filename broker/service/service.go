@@ -52,6 +52,7 @@ type Service struct {
 	deferred      atomic.Int64 // requests waiting for topic creation or to cancel a message
 	deferredBytes atomic.Int64
 	leads         leadership
+	groupLocking  nameLocks // see LockQueues
 	broadcasts    broadcastProgress
 	closing       sync.Once
 }

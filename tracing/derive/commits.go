@@ -2,6 +2,7 @@ package derive
 
 import (
 	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
@@ -10,6 +11,11 @@ import (
 func (d *Deriver) committed(o *entry.Offset) error {
 	if o.IsInitial() {
 		return d.startOffset(o)
+	}
+	if o.Client == offset.Shared { // each message was finished by whichever client received it last
+		anonymous := *o
+		anonymous.Client = ""
+		o = &anonymous
 	}
 	return d.moveOffset(o, fate.Acknowledged)
 }

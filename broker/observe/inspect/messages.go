@@ -116,7 +116,7 @@ type DeadLetter struct {
 	Resent   int64  `json:"resentAt,omitempty"`     // when it was resent, Unix ms; absent if never
 	ResentBy string `json:"resentBy,omitempty"`     // who resent it
 	Change   string `json:"resentChange,omitempty"` // how the resent copy differs from it
-	Reason   string `json:"reason,omitempty"`       // failed, timeout, given-up or unblocked; absent if unknown
+	Reason   string `json:"reason,omitempty"`       // failed, timeout, given-up, unblocked or unsubscribed; absent if unknown
 	Handled  bool   `json:"handled,omitempty"`      // whether an operator has marked it as handled
 
 	// The last error that its handler reported over OTLP, with its place. Only the API sets this and the next two fields.

@@ -122,7 +122,7 @@ func TestReceivesAreChecked(t *testing.T) {
 	if got, st := b.receive("stranger", "strangers", "orders", nil); len(got) != 1 {
 		t.Errorf("a client that sent no settings: %v", st)
 	}
-	if sub, found, online := b.member.Clients.Subscription("strangers", "orders"); !found || !online ||
+	if sub, found, online := b.member.Clients.Subscription("strangers", "orders", ""); !found || !online ||
 		sub.Expression != "*" {
 		t.Errorf("what it subscribes to: %+v %v %v", sub, found, online)
 	}

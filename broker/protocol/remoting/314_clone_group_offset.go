@@ -15,7 +15,7 @@ func cloneGroupOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 	wanted := func(string) bool { return true }
 	if g, _ := c.s.clients.Group(from); !f.Bool("offline", false) && len(g.Subscriptions) > 0 {
 		wanted = func(topic string) bool {
-			_, found, _ := c.s.clients.Subscription(from, topic)
+			_, found, _ := c.s.clients.Subscription(from, topic, "")
 			return found
 		}
 	}

@@ -65,7 +65,7 @@ func (s *Server) assign(q *assignmentQuery) []assignment {
 	m, queues := s.svc.Admin.RequestModeOf(q.Topic, q.Group), s.queuesOf(q.Topic)
 	if q.Model != broadcasting {
 		var ok bool
-		queues, ok = service.Assign(m, q.Strategy, q.ClientID, queues, s.clients.ConsumerIDs(q.Group))
+		queues, ok = service.Assign(m, q.Strategy, q.ClientID, queues, s.clients.Peers(q.Group, q.ClientID))
 		if !ok {
 			return nil
 		}

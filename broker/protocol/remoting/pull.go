@@ -67,7 +67,7 @@ func (c *conn) parsePull(req *service.PullRequest, f *wire.Frame) *service.Error
 	return nil
 }
 
-// resolveSubscription fills in the group's registered subscription if the pull does not carry its
+// resolveSubscription fills in the member's registered subscription if the pull does not carry its
 // own. It never returns RocketMQ's FILTER_DATA_NOT_LATEST, because the compiled filter always
 // matches the latest registration.
 //
@@ -82,7 +82,7 @@ func (c *conn) resolveSubscription(req *service.PullRequest) *service.Error {
 	if req.SysFlag&service.PullSubscription != 0 {
 		return nil
 	}
-	sub, found, online := c.s.clients.Subscription(req.Group, req.Topic)
+	sub, found, online := c.s.clients.Subscription(req.Group, req.Topic, req.Client.Identity().ClientID)
 	switch {
 	case !online:
 		return service.Reject(service.CodeSubscriptionNotExist, "the consumer's group info not exist, group: %s",
@@ -95,7 +95,6 @@ func (c *conn) resolveSubscription(req *service.PullRequest) *service.Error {
 		if sub.Type == service.ExpressionTag {
 			req.Subscription = sub.Expression
 		}
-		req.Subscription = cmp.Or(c.ownTags(req, req.Subscription), req.Subscription)
 		return nil
 	case sub.Version < req.SubVersion:
 		return service.Reject(service.CodeSubscriptionNotLatest,
@@ -110,18 +109,7 @@ func (c *conn) resolveSubscription(req *service.PullRequest) *service.Error {
 		}
 	}
 	req.Subscription, req.ExpressionType = sub.Expression, sub.Type
-	req.OwnTags = c.ownTags(req, sub.Expression)
 	return nil
-}
-
-// ownTags returns the tags by which the client filters the response to req, or "" if they are those of groupExpr. The
-// delivery journal needs them, because the client drops other messages and still commits past them.
-func (c *conn) ownTags(req *service.PullRequest, groupExpr string) string {
-	relayedFor := ""
-	if req.Client != c.client {
-		relayedFor = req.Client.Identity().ClientID
-	}
-	return c.s.clients.OwnTags(c, relayedFor, req.Group, req.Topic, groupExpr)
 }
 
 var errShuttingDown = service.Reject(service.CodeServiceNotAvailable, "service not available now: the broker is shutting down, try again")

@@ -3,6 +3,8 @@ package core
 import (
 	"github.com/contrailmq/contrail/broker/base/changed"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/service/group"
+	"github.com/contrailmq/contrail/broker/state/message"
 )
 
 // Membership provides the protocol frontends' view of the connected clients.
@@ -16,6 +18,9 @@ type Membership interface {
 	// ReportChangesTo has the name of a group added to the set whenever its consumers or their subscriptions change.
 	ReportChangesTo(*changed.Set)
 	TopicGroups(topic string) []string
+	// IsSplit reports whether the members of a group differ in their subscriptions. It is cheap, unlike the first call of Cohorts.
+	IsSplit(group string) bool
+	Cohorts(name string) *group.Cohorts
 	Clients() []inspect.Client
 	// Client returns the details of the connection with the given client ID and address. If addr is
 	// empty, it picks the connection with the latest heartbeat.
@@ -37,6 +42,16 @@ func (s *Store) Membership() Membership {
 	return NoClients{}
 }
 
+// Subscribes reports whether subscriptions, given by topic, select v as a message of a topic. An invalid expression selects nothing.
+func (s *Store) Subscribes(subs map[string]group.Subscription, topic string, v message.View) bool {
+	sub, found := subs[topic]
+	if !found {
+		return false
+	}
+	f, err := s.Filters.Of(sub.Type, sub.Expression)
+	return err == nil && f.Match(v)
+}
+
 // NoClients is a Membership without clients.
 type NoClients struct{}
 
@@ -45,6 +60,8 @@ func (NoClients) FromWhere(string) string            { return "" }
 func (NoClients) Groups() []string                   { return nil }
 func (NoClients) ReportChangesTo(*changed.Set)       {}
 func (NoClients) TopicGroups(string) []string        { return nil }
+func (NoClients) IsSplit(string) bool                { return false }
+func (NoClients) Cohorts(string) *group.Cohorts      { return &group.Cohorts{} }
 func (NoClients) Clients() []inspect.Client          { return nil }
 func (NoClients) Client(string, string) (inspect.ClientDetail, bool) {
 	return inspect.ClientDetail{}, false

@@ -22,7 +22,7 @@ const (
 	evaluateRun   = 256 << 10 // message bytes read at a time for SQL92 evaluation
 	rowsAtATime   = 64
 	maxPooledBody = 1 << 20
-	maxSkipped    = 64
+	MaxSkipped    = 64 // offsets in Scan.Skipped
 )
 
 // Scan is a cursor that reads a queue's matching messages for a consumer group. It can be passed to
@@ -38,7 +38,7 @@ type Scan struct {
 	Next           int64   // next offset to examine
 	End            int64   // if not 0, the offset at which the scan stops
 	Filtered       int     // number of messages skipped
-	Skipped        []int64 // their offsets, up to maxSkipped
+	Skipped        []int64 // their offsets, up to MaxSkipped
 	EvaluatedBytes int     // message bytes evaluated with SQL92 in the last scan
 	// Held, if not nil, is the scan's reservation in memory.Limits.Output. The scan grows it before reading more than
 	// ScanBytes at once. If that fails, the scan sets Starved and stops early.
@@ -282,7 +282,7 @@ func (p *Scan) skipSentBack() bool {
 
 func (p *Scan) skip() {
 	p.Filtered++
-	if len(p.Skipped) < maxSkipped {
+	if len(p.Skipped) < MaxSkipped {
 		p.Skipped = append(p.Skipped, p.Next)
 	}
 	p.Next++

@@ -3,8 +3,8 @@
 // seconds. Until those heartbeats arrive, a broker that has just started relies on a saved
 // Snapshot.
 //
-// A member is a consumer on one connection. A group's subscription to a topic is the newest version
-// that any member has reported (org.apache.rocketmq.broker.client.ConsumerManager). When a group's
+// A member is a consumer on one connection. Each has its own subscriptions, and those with the same
+// form a Cohort. The group's subscription to a topic is the newest that a member has. When a group's
 // members or subscriptions change, all its members are notified (code 40). A connection is removed
 // from its groups when it closes or sends no heartbeat for ExpireAfterMillis. Producers are tracked
 // so that the broker can choose one for a transaction check.

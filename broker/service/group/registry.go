@@ -78,6 +78,7 @@ type member struct {
 	model, consumeType, fromWhere string
 	subs                          map[string]Subscription
 	listed                        []inspect.Subscription // subs, sorted by topic
+	profile                       profile
 }
 
 type consumers struct {
@@ -110,11 +111,14 @@ type Registry struct {
 	// readers holds the names of the consumer groups that subscribe to each topic.
 	readers map[string]map[string]struct{}
 	// producers holds the connections of each producer group.
-	producers map[string]map[Conn]*producer
-	turns     uint64 // number of times a producer was picked for a transaction check
-	restored  restoredState
-	detached  map[string]detached // by client ID
-	quiet     atomic.Bool
+	producers  map[string]map[Conn]*producer
+	turns      uint64 // number of times a producer was picked for a transaction check
+	restored   restoredState
+	detached   map[string]detached // by client ID
+	quiet      atomic.Bool
+	split      map[string]bool // the groups that have several cohorts
+	splitCount atomic.Int64    // len(split)
+	cohorts    sync.Map        // a *Cohorts for each group that has members, from when it is first needed
 	// changes counts the changes that make an earlier Snapshot out of date.
 	changes atomic.Int64
 	changed *changed.Set // see ReportChangesTo
@@ -125,7 +129,7 @@ type Registry struct {
 // New returns an empty Registry.
 func New() *Registry {
 	return &Registry{conns: map[Conn]*client{}, groups: map[string]*consumers{}, byID: map[string]Conn{},
-		producers: map[string]map[Conn]*producer{}, detached: map[string]detached{},
+		producers: map[string]map[Conn]*producer{}, detached: map[string]detached{}, split: map[string]bool{},
 		readers: map[string]map[string]struct{}{}, changed: new(changed.Set)}
 }
 
@@ -151,6 +155,7 @@ func (r *Registry) noteChangeLocked(name string, g *consumers) {
 		}
 		r.readers[s.Topic][name] = struct{}{}
 	}
+	r.regroupLocked(name)
 	r.changed.Add(name)
 }
 
@@ -287,13 +292,16 @@ func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData
 		changed = changed || !ok || old.Expression != s.Expression || old.Type != s.Type
 	}
 	m.listed = list(m.subs)
+	before := m.profile.key
+	m.profile = profileOf(m.pulls(), d.Model, m.subs)
+	changesCohort := !joined && m.profile.key != before
 	g.ignoresRetries = m.ignoresRetries(d.Group)
 	changed = g.forgetTopics() || changed
 	if changed || g.mixed || g.differs(m) {
 		g.mixed = slices.ContainsFunc(values(g.members), g.differs)
 	}
 	switch {
-	case changed, joined && !known:
+	case changed, changesCohort, joined && !known:
 		e.changed(d.Group, g)
 	case joined:
 		e.addNotify(d.Group, c)
@@ -337,15 +345,14 @@ func (g *consumers) differs(m *member) bool {
 	return false
 }
 
-// forgetTopics drops the subscriptions that no member has anymore. A gRPC client's subscription has no version by which
-// a newer one could replace it, so it is replaced once no member has its expression.
+// forgetTopics drops or replaces the subscriptions that no member has anymore.
 func (g *consumers) forgetTopics() (changed bool) {
 	for topic, kept := range g.subs {
 		var newest *member
 		used := false
 		for _, m := range g.members {
 			s, ok := m.subs[topic]
-			if used = ok && (kept.Version != 0 || s == kept); used {
+			if used = ok && s.Expression == kept.Expression && s.Type == kept.Type; used {
 				break
 			}
 			if ok && (newest == nil || m.connected > newest.connected) {
@@ -356,7 +363,9 @@ func (g *consumers) forgetTopics() (changed bool) {
 		case used:
 			continue
 		case newest != nil:
-			g.subs[topic] = newest.subs[topic]
+			next := newest.subs[topic]
+			next.Version = max(next.Version, kept.Version) // pulls with a higher version than the group's are not filtered
+			g.subs[topic] = next
 		default:
 			delete(g.subs, topic)
 		}
@@ -395,6 +404,7 @@ func (r *Registry) Unregister(now int64, c Conn, clientID, producer, consumer st
 	if g := r.groups[consumer]; r.heardLocked(consumer, clientID) && g != nil {
 		e.changed(consumer, g)
 	}
+	r.regroupLocked(consumer)
 	for _, c := range []Conn{c, r.detached[clientID].conn} {
 		if cl := r.conns[c]; cl != nil {
 			r.removeProducerLocked(c, cl, producer)
@@ -476,45 +486,43 @@ func (r *Registry) ConsumerIDs(name string) []string {
 	return r.idsLocked(name)
 }
 
-// Subscription returns a group's newest subscription to a topic. online reports whether the group has members,
-// including those known only from the restored snapshot.
-func (r *Registry) Subscription(name, topic string) (s Subscription, found, online bool) {
+// Subscription returns the subscription to a topic of a group's member, with the highest version in the group. For an unknown
+// client it returns the newest. online reports whether the group has members, including those known only from the restored snapshot.
+func (r *Registry) Subscription(name, topic, clientID string) (s Subscription, found, online bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
+	var own map[string]Subscription
+	old := r.restoredLocked(name)
 	if g := r.groups[name]; g != nil && len(g.members) > 0 {
 		s, found = g.subs[topic]
-		if found {
-			return s, true, true
-		}
 		online = true
+		if g.mixed {
+			own = g.subscriptionsOf(r.byID[clientID], clientID)
+		}
 	}
-	old := r.restoredLocked(name)
-	if old == nil {
-		return s, false, online
+	if old != nil && !found {
+		s, found = old.subs[topic]
 	}
-	s, found = old.subs[topic]
-	return s, found, true
+	if old != nil && old.ids[clientID] {
+		own = old.profileOf(clientID).subs
+	}
+	if ofMember, ok := own[topic]; ok {
+		s.Expression, s.Type = ofMember.Expression, ofMember.Type
+	}
+	return s, found, online || old != nil
 }
 
-// OwnTags returns the tag expression with which a member subscribes to topic, if it differs from groupExpr, the group's
-// expression. That can also happen to a group's only member, because the group keeps the expression of a member that has
-// left. The member is the one on c or, if the request was relayed, the one with the client ID. OwnTags returns "" if the
-// expressions are the same, or if the member is unknown or does not filter by tag.
-func (r *Registry) OwnTags(c Conn, clientID, name, topic, groupExpr string) string {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	g := r.groups[name]
-	if g == nil || !g.mixed {
-		return ""
+// subscriptionsOf returns the subscriptions of the member with a client ID, which is probably on c, or nil.
+func (g *consumers) subscriptionsOf(c Conn, clientID string) map[string]Subscription {
+	if m := g.members[c]; m != nil {
+		return m.subs
 	}
-	m := cmp.Or(g.members[c], g.members[r.byID[clientID]])
-	if m == nil {
-		return ""
+	for _, m := range g.members {
+		if m.id.ClientID == clientID {
+			return m.subs
+		}
 	}
-	if own := m.subs[topic]; own.Type == "TAG" && own.Expression != groupExpr {
-		return cmp.Or(own.Expression, "*")
-	}
-	return ""
+	return nil
 }
 
 // Group returns a consumer group's members, subscriptions and related state. It returns false if

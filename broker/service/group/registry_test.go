@@ -46,7 +46,7 @@ func TestMembersAreNotifiedOfEveryChange(t *testing.T) {
 	wantNotified("a heartbeat that changes nothing", 2, 1)
 	beat(r, 5, a, "a", "x", 2)
 	wantNotified("another subscription", 3, 2)
-	if s, _, _ := r.Subscription("g", "orders"); s.Expression != "x" {
+	if s, _, _ := r.Subscription("g", "orders", ""); s.Expression != "x" {
 		t.Fatal(s)
 	}
 	if g, _ := r.Group("g"); g.Consistent || len(g.Members) != 2 {
@@ -142,21 +142,23 @@ func TestTwoProcessesWithOneClientID(t *testing.T) {
 	}
 }
 
-// The group keeps the newest subscription even after its member has left, so a lone member's tags can differ from it.
-func TestOwnTagsOfTheLastMember(t *testing.T) {
-	r, a, b, relay := New(), &conn{}, &conn{}, &conn{}
-	r.Connected(1, a, Identity{})
-	r.Connected(1, b, Identity{})
-	beat(r, 2, a, "a", "payed", 1)
-	beat(r, 3, b, "b", "paid", 2)
-	r.Close(4, b)
-	direct, relayed := r.OwnTags(a, "", "g", "orders", "paid"), r.OwnTags(relay, "a", "g", "orders", "paid")
-	if s, _, _ := r.Subscription("g", "orders"); s.Expression != "paid" || direct != "payed" || relayed != "payed" {
-		t.Errorf("the group has %q; the member has %q, and %q through a relay", s.Expression, direct, relayed)
+func TestEachMemberHasItsOwnSubscription(t *testing.T) {
+	r, a, b, c := New(), &conn{}, &conn{}, &conn{}
+	for _, one := range []*conn{a, b, c} {
+		r.Connected(1, one, Identity{})
 	}
-	beat(r, 5, a, "a", "payed", 3)
-	if own := r.OwnTags(a, "", "g", "orders", "payed"); own != "" {
-		t.Errorf("got %q although the group has the member's subscription", own)
+	beat(r, 2, a, "a", "paid || sent", 1)
+	beat(r, 2, c, "c", "sent||paid", 2)
+	if r.IsSplit("g") {
+		t.Error("the order of the tags splits the group")
+	}
+	beat(r, 3, b, "b", "paid", 3)
+	if s, _, _ := r.Subscription("g", "orders", "a"); s.Expression != "paid || sent" || !r.IsSplit("g") {
+		t.Errorf("a has %q", s.Expression)
+	}
+	r.Close(4, b)
+	if s, _, _ := r.Subscription("g", "orders", ""); s.Expression == "paid" || r.IsSplit("g") {
+		t.Errorf("the group has %q after that member has left", s.Expression)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestSavedSnapshot(t *testing.T) {
 		}
 	}
 	check("without a file", nil)
-	r := &Snapshot{AtMillis: 1_800_000_000_000, Groups: []SnapshotGroup{{ConsumerData{Group: "billing"}, []string{"a"}}}}
+	r := &Snapshot{AtMillis: 1_800_000_000_000, Groups: []SnapshotGroup{{ConsumerData: ConsumerData{Group: "billing"}, ClientIDs: []string{"a"}}}}
 	must(statefile.Write(vfs.OS{}, filepath.Join(dir, plainFile), r))
 	check("as an earlier release saved it", r)
 

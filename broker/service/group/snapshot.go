@@ -1,6 +1,8 @@
 package group
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -36,6 +38,16 @@ type Snapshot struct {
 type SnapshotGroup struct {
 	ConsumerData          // latest settings, with the subscriptions of all members
 	ClientIDs    []string `json:"clientIds"`
+	// Cohorts is set if the members differ. Otherwise Pops says how all of them consume.
+	Cohorts []SnapshotCohort `json:"cohorts,omitempty"`
+	Pops    bool             `json:"pops,omitempty"`
+}
+
+// SnapshotCohort is a Cohort in a Snapshot.
+type SnapshotCohort struct {
+	Pulls         bool           `json:"pulls,omitempty"`
+	Subscriptions []Subscription `json:"subscriptions"`
+	ClientIDs     []string       `json:"clientIds"`
 }
 
 // restoredState is the Snapshot that a registry currently uses in addition to heartbeats.
@@ -50,6 +62,21 @@ type restoredGroup struct {
 	ids   map[string]bool // clients that have not been heard from yet
 	subs  map[string]Subscription
 	heard bool // at least one client from the snapshot has been heard from
+
+	common profile
+	own    map[string]*profile // by client ID, if the members differ
+}
+
+func (k *restoredGroup) profileOf(clientID string) *profile {
+	return cmp.Or(k.own[clientID], &k.common)
+}
+
+func byTopic(subs []Subscription) map[string]Subscription {
+	all := map[string]Subscription{}
+	for _, s := range subs {
+		all[s.Topic] = s
+	}
+	return all
 }
 
 // Snapshot returns a snapshot of the consumers, including those from the restored snapshot that have not sent a
@@ -77,13 +104,29 @@ func (r *Registry) Snapshot(now int64) *Snapshot {
 		}
 		out.add(r.idsLocked(name), d)
 	}
+	for i := range out.Groups {
+		r.addCohortsLocked(&out.Groups[i])
+	}
 	slices.SortFunc(out.Groups, func(a, b SnapshotGroup) int { return strings.Compare(a.Group, b.Group) })
 	return out
 }
 
+func (r *Registry) addCohortsLocked(g *SnapshotGroup) {
+	if !r.split[g.Group] {
+		for _, p := range r.profilesLocked(g.Group) {
+			g.Pops = !p.pulls
+			break
+		}
+		return
+	}
+	for _, c := range r.cohortsLocked(g.Group).All {
+		g.Cohorts = append(g.Cohorts, SnapshotCohort{c.Pulls, slices.Collect(maps.Values(c.Subs)), c.IDs})
+	}
+}
+
 func (r *Snapshot) add(ids []string, d ConsumerData) {
 	if len(ids) > 0 {
-		r.Groups = append(r.Groups, SnapshotGroup{d, ids})
+		r.Groups = append(r.Groups, SnapshotGroup{ConsumerData: d, ClientIDs: ids})
 	}
 }
 
@@ -95,12 +138,16 @@ func (r *Registry) Restore(now int64, snapshot *Snapshot) {
 	}
 	next := restoredState{now + RestoredMillis, snapshot.Live, map[string]*restoredGroup{}}
 	for _, g := range snapshot.Groups {
-		k := &restoredGroup{ConsumerData: g.ConsumerData, ids: map[string]bool{}, subs: map[string]Subscription{}}
+		k := &restoredGroup{ConsumerData: g.ConsumerData, ids: map[string]bool{}, subs: byTopic(g.Subscriptions), own: map[string]*profile{}}
+		k.common = profileOf(!g.Pops, g.Model, k.subs)
 		for _, id := range g.ClientIDs {
 			k.ids[id] = true
 		}
-		for _, s := range g.Subscriptions {
-			k.subs[s.Topic] = s
+		for _, c := range g.Cohorts {
+			p := profileOf(c.Pulls, "", byTopic(c.Subscriptions))
+			for _, id := range c.ClientIDs {
+				k.own[id] = &p
+			}
 		}
 		next.groups[g.Group] = k
 	}
@@ -118,6 +165,7 @@ func (r *Registry) replaceRestored(next restoredState) {
 	if len(r.restored.groups)+len(next.groups) > 0 {
 		r.changed.AddAll()
 	}
+	replaced := r.restored.groups
 	r.restored = next
 	for name, g := range r.groups {
 		for _, m := range g.members {
@@ -125,6 +173,11 @@ func (r *Registry) replaceRestored(next restoredState) {
 		}
 		if len(g.members) > 0 && !slices.Equal(before[name], r.idsLocked(name)) {
 			e.changed(name, g)
+		}
+	}
+	for _, groups := range []map[string]*restoredGroup{replaced, next.groups} {
+		for name := range groups {
+			r.regroupLocked(name)
 		}
 	}
 	r.mu.Unlock()

@@ -39,7 +39,7 @@ func TestRestoreConsumersAfterRestart(t *testing.T) {
 	if ids := r.ConsumerIDs("g"); !slices.Equal(ids, []string{"a", "b"}) {
 		t.Fatal(ids)
 	}
-	if s, found, online := r.Subscription("g", "orders"); !found || !online || s.Expression != "paid" {
+	if s, found, online := r.Subscription("g", "orders", ""); !found || !online || s.Expression != "paid" {
 		t.Fatal(s, found, online)
 	}
 	if g, known := r.Group("g"); !known || !g.Online || g.Model != "CLUSTERING" || len(g.Members) != 0 {
@@ -90,7 +90,7 @@ func TestRestoredConsumerCanUnregister(t *testing.T) {
 		t.Error(ids)
 	}
 	r.Unregister(5003, a, "b", "", "g")
-	if _, _, online := r.Subscription("g", "orders"); online {
+	if _, _, online := r.Subscription("g", "orders", ""); online {
 		t.Error("the group is online without consumers")
 	}
 }

@@ -91,7 +91,8 @@ func (p *popOp) planByKey(t *queuePlan, plan *delivery.KeyPlan, n int, drain boo
 		n = 1
 	}
 	more, unreadable := p.s.lookAhead(t.queue, plan, func(v message.View) bool {
-		return p.filter.Match(v) && !(p.s.store.Deliveries.AnySentBack() && p.s.store.Deliveries.IsSentBack(t.key(), v.QueueOffset()))
+		c, _ := p.claimOn(v, false)
+		return (p.filter.Match(v) || c != unclaimed) && !(p.s.store.Deliveries.AnySentBack() && p.s.store.Deliveries.IsSentBack(t.key(), v.QueueOffset()))
 	})
 	first, end, _ := t.queue.Bounds()
 	pick := plan.Pick(p.millis, p.req.Attempt, n, first, end, drain)
@@ -103,6 +104,9 @@ func (p *popOp) planByKey(t *queuePlan, plan *delivery.KeyPlan, n int, drain boo
 	for _, m := range pick.Messages {
 		if p.size() >= core.ScanBytes {
 			break
+		}
+		if p.leavesOne(t, m.Offset) {
+			continue
 		}
 		if !p.s.passes(p.filter, t.queue, m.Offset) { // the subscription has changed
 			t.passed = append(t.passed, m.Offset)

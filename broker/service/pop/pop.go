@@ -105,11 +105,12 @@ type DeadLetterRequest struct {
 
 // Service serves consumers that pop messages.
 type Service struct {
-	store   *core.Store
-	deps    Deps
-	waits   waits
-	pending pendingAcks
-	reasons expiryReasons
+	store     *core.Store
+	deps      Deps
+	waits     waits
+	pending   pendingAcks
+	reasons   expiryReasons
+	audiences audiences
 }
 
 // New returns a Service that pops from st.

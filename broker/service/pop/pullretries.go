@@ -68,6 +68,13 @@ func (p *popOp) takePullRetries(t *queuePlan, n int) error {
 			t.lease.Next++ // its topic was deleted
 			continue
 		}
+		if p.leavesOne(t, t.lease.Next) {
+			return nil
+		}
+		if p.s.store.Deliveries.IsSentBack(t.key(), t.lease.Next) {
+			t.lease.Next++
+			continue
+		}
 		got, err := p.takeOne(t, t.lease.Next)
 		if err != nil || !got {
 			return err

@@ -233,6 +233,12 @@ func (p *popOp) takeRun(t *queuePlan, from int64, n int) error {
 		Queue: t.queue, Filter: p.filter, Group: t.lease.Group, MaxMessages: n, MaxBytes: core.ScanBytes - p.size(),
 		Exact: true, Next: from, Held: &p.held,
 	}, &core.Run{}
+	if p.mayBeClaimed(t, from) {
+		var err error
+		if u.End, err = p.readableUntil(t, from, n); u.End == from {
+			return err
+		}
+	}
 	if t.kind == kindRetryOld {
 		u.Accept = p.s.ownsOldRetry(p.req.Topic, t.lease.Group)
 	} else if message.IsLite(t.lease.QueueID) {
@@ -298,6 +304,9 @@ func (p *popOp) planOrdered(t *queuePlan, most int) error {
 	o, err := p.s.store.Deliveries.PlanOrdered(p.millis, t.key(), p.req.Attempt, most, first)
 	if err != nil || o.Blocked {
 		return err
+	}
+	if i := slices.IndexFunc(o.Redeliveries, func(a delivery.Redelivery) bool { return p.leavesOne(t, a.Offset) }); i >= 0 {
+		o.Redeliveries, o.Messages = o.Redeliveries[:i], 0
 	}
 	if p.discardUndeliverable(t, o.Redeliveries) {
 		return nil

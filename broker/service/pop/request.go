@@ -40,6 +40,7 @@ type popOp struct {
 	byKey    bool           // the pop and its group order by key
 	complete bool           // nothing may be added to the response
 	again    bool           // another attempt may find more
+	siblings []sibling
 
 	// Inline storage for the first queuePlan. When there is a backlog, one queue usually fills the
 	// response.
@@ -107,6 +108,7 @@ func (p *popOp) try() {
 	if !p.req.Order && p.revive == reviveOrdered { // left by a stale plan by key
 		p.revive = 0
 	}
+	p.findSiblings()
 	p.plan()
 	if len(p.takes) == 0 {
 		p.foundNothing()

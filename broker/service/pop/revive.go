@@ -188,7 +188,10 @@ func (r *revival) copyOf(l *delivery.Lease, offset int64) error {
 	if noted {
 		r.noted = append(r.noted, offset)
 	}
-	to := delivery.Route(v.ReconsumeTimes(), r.group.RetryMaxTimes, 0)
+	to, times := delivery.Route(v.ReconsumeTimes(), r.group.RetryMaxTimes, 0), v.ReconsumeTimes()+1
+	if l.Client == setAsideFor { // no consumer has had it
+		to, times = entry.ToRetry, v.ReconsumeTimes()
+	}
 	var q *queue.Queue
 	var run []byte
 	if to == entry.ToDeadLetter {
@@ -201,13 +204,13 @@ func (r *revival) copyOf(l *delivery.Lease, offset int64) error {
 	if err != nil {
 		return err
 	}
-	if to != entry.ToDeadLetter {
+	if to != entry.ToDeadLetter && l.Client != setAsideFor {
 		r.retried++
 	}
 	d := message.DraftOf(v)
 	d.Topic, d.QueueID, d.Properties, d.More, d.SysFlag = []byte(q.Topic), q.ID, run, r.s.store.DefaultProperties,
 		v.SysFlag()&^message.FlagTxMask
-	d.StoreHost, d.ReconsumeTimes, d.PreparedOffset = r.s.store.Opts.StoreHost, v.ReconsumeTimes()+1, 0
+	d.StoreHost, d.ReconsumeTimes, d.PreparedOffset = r.s.store.Opts.StoreHost, times, 0
 	r.out.Copy(offset, to, shard.Item{Queue: q, ReceivedMicros: time.Now().UnixMicro()}, &d)
 	return nil
 }

@@ -165,6 +165,18 @@ func (l *Table) Holder(now int64, group string, q Queue) string {
 	return ""
 }
 
+// Of returns the queues on which a client of a group holds a lock.
+func (l *Table) Of(now int64, group, client string) (queues []Queue) {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for k, h := range l.held {
+		if k.group == group && h.client == client && h.until > now {
+			queues = append(queues, k.queue)
+		}
+	}
+	return queues
+}
+
 // Any reports whether a group holds any lock, which indicates that it consumes in order.
 func (l *Table) Any(now int64, group string) bool {
 	l.mu.RLock()

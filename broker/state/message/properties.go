@@ -52,10 +52,11 @@ const (
 // Values of PropDeadReason, which describe the last delivery. The property is absent if the dead
 // letter predates it or the broker did not know the reason.
 const (
-	DeadFailed    = "failed"    // the consumer reported a failure on the last attempt
-	DeadTimeout   = "timeout"   // the invisible time of the last attempt expired without an ack
-	DeadRequested = "given-up"  // the consumer asked for the message to be dead-lettered
-	DeadUnblocked = "unblocked" // an operator moved the message out of an ordered queue that it blocked
+	DeadFailed       = "failed"       // the consumer reported a failure on the last attempt
+	DeadTimeout      = "timeout"      // the invisible time of the last attempt expired without an ack
+	DeadRequested    = "given-up"     // the consumer asked for the message to be dead-lettered
+	DeadUnblocked    = "unblocked"    // an operator moved the message out of an ordered queue that it blocked
+	DeadUnsubscribed = "unsubscribed" // it was kept for consumers that left the group before they had finished it
 )
 
 // Separators in encoded properties.

@@ -34,7 +34,7 @@ type listFilter struct {
 const reasonUnknown = "unknown"
 
 var (
-	reasons     = []string{message.DeadFailed, message.DeadTimeout, message.DeadRequested, message.DeadUnblocked, reasonUnknown}
+	reasons     = []string{message.DeadFailed, message.DeadTimeout, message.DeadRequested, message.DeadUnblocked, message.DeadUnsubscribed, reasonUnknown}
 	reasonNames = strings.Join(reasons, ", ")
 )
 

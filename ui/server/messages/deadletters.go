@@ -34,7 +34,7 @@ const ResponseGroupMissing = 26 // ResponseCode.SUBSCRIPTION_GROUP_NOT_EXIST
 
 // LetterReasons lists the reasons for dead-lettering. The last matches dead letters without a
 // recorded reason.
-var LetterReasons = []string{message.DeadFailed, message.DeadTimeout, message.DeadRequested, message.DeadUnblocked,
+var LetterReasons = []string{message.DeadFailed, message.DeadTimeout, message.DeadRequested, message.DeadUnblocked, message.DeadUnsubscribed,
 	reasonUnknown}
 
 const reasonUnknown = "unknown"
@@ -48,7 +48,7 @@ type LetterQuery struct {
 	call.ByID
 	State    string       `query:"state" oneOf:"open,resent" doc:"Filter by state: open (not resent) or resent."`
 	Attempts call.Number  `query:"attempts" doc:"Filter by number of delivery attempts."`
-	Reason   string       `query:"reason" oneOf:"@reasons" doc:"Filter by reason: failed, timeout, given-up, unblocked or unknown."`
+	Reason   string       `query:"reason" oneOf:"@reasons" doc:"Filter by reason: failed, timeout, given-up, unblocked, unsubscribed or unknown."`
 	From     call.Instant `query:"from" doc:"Only messages dead-lettered at or after this time."`
 	To       call.Instant `query:"to" doc:"Only messages dead-lettered before this time."`
 

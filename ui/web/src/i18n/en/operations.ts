@@ -56,6 +56,10 @@ export const deadLetters = {
       long: 'the last delivery was not acknowledged in time, and no retries remained',
     },
     'given-up': { short: 'sent by consumer', long: 'the consumer sent the message to the dead-letter queue itself' },
+    unsubscribed: {
+      short: 'subscriber left',
+      long: 'the last consumer that subscribed to the message left the group before it had finished it',
+    },
     unblocked: {
       short: 'unblocked a queue',
       long: 'an operator moved the message out of an ordered queue that it blocked',

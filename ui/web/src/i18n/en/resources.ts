@@ -280,7 +280,7 @@ export const groups = {
   connected: 'Connected',
   expression: 'Expression',
   inconsistentText:
-    'Consumers in this group have different subscriptions. Each queue is still assigned to only one consumer, so some messages may never be delivered.',
+    'Consumers in this group have different subscriptions. Each message is kept for a consumer that subscribes to it.',
   noConsumers: 'No consumers are online',
   lastSeen: (d: string) => `The last consumer was seen ${d} ago.`,
   noSubscriptions: 'No consumer has reported a subscription.',

@@ -51,6 +51,7 @@ export const deadLetters: typeof en.deadLetters = {
     failed: { short: '消费失败', long: '消费失败，且重试次数已用完' },
     timeout: { short: '未确认', long: '最后一次投递未在不可见时间内确认，且重试次数已用完' },
     'given-up': { short: '消费者主动转入', long: '消费者主动将消息转入死信队列' },
+    unsubscribed: { short: '订阅者已离开', long: '订阅该消息的最后一个消费者在处理完之前离开了消费组' },
     unblocked: { short: '解除阻塞', long: '消息阻塞了顺序队列，由运维人员转入死信队列' },
     unknown: { short: '未知', long: '未知：未记录原因' },
   },

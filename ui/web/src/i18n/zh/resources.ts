@@ -270,7 +270,7 @@ export const groups: typeof en.groups = {
   version: '版本',
   connected: '连接时间',
   expression: '订阅表达式',
-  inconsistentText: '组内消费者的订阅关系不一致。每个队列仍只分配给一个消费者，因此部分消息可能永远不会被消费。',
+  inconsistentText: '组内消费者的订阅关系不一致。每条消息都会留给订阅了它的消费者。',
   noConsumers: '该消费组没有在线的消费者',
   lastSeen: (d) => `最后一个消费者于 ${cn(d)}前下线。`,
   noSubscriptions: '没有消费者上报订阅关系。',

@@ -26,7 +26,7 @@ import { useClusters } from './queries'
 import { ResendDialog, type ResendTarget } from './resend'
 import { DeadLetterTable } from './table'
 
-const reasons = ['failed', 'timeout', 'given-up', 'unblocked', 'unknown']
+const reasons = ['failed', 'timeout', 'given-up', 'unblocked', 'unsubscribed', 'unknown']
 
 /** Reads the filter from the URL. If the URL has no time range, all retained dead letters match. */
 function useFilter(): DeadLetterFilter {

@@ -1,0 +1,183 @@
+package share
+
+import "slices"
+
+// A Pull is one attempt to serve a pull.
+type Pull struct {
+	Client  string
+	Offset  int64
+	Now     int64
+	Waited  bool // an earlier attempt has found nothing
+	Ordered bool // a message may be handed out only when all earlier ones are finished or held by the same reader
+	// Seeks is set for a consumer whose application can choose the offset. One that the broker has not given it then moves the group.
+	Seeks bool
+}
+
+// An Action is what to do with a message.
+type Action uint8
+
+// The actions.
+const (
+	Deliver Action = iota
+	Filter         // no member wants it
+	Pass           // it is another reader's
+	Bury           // its last subscriber has left, so it becomes a dead letter; call Queue.Buried afterward
+	Stop           // the pull must wait here
+	Move           // the client must move back to the offset that End returns; it would ignore an earlier message in its commits
+)
+
+// A Turn decides about the messages for one Pull. The Queue must not change otherwise until End.
+type Turn struct {
+	Pull
+	Cohort int // index of the client's cohort
+	q      *Queue
+	r      *reader
+	moves  bool
+}
+
+// Begin starts a turn. It returns nil if the client is in no cohort, or has been replaced by another member while its pull waited.
+func (q *Queue) Begin(p Pull) *Turn {
+	t := &Turn{Pull: p, Cohort: q.cohortOf(p.Client), q: q, r: q.reader(p.Client)}
+	isSibling := func(r *reader) bool { return r != t.r && q.cohortOf(r.client) == t.Cohort }
+	if t.Cohort < 0 || p.Waited && t.r == nil && slices.ContainsFunc(q.readers, isSibling) {
+		return nil
+	}
+	if !p.Waited && t.hasSought() {
+		*q = Queue{low: p.Offset, cohorts: q.cohorts, seat: q.seat, told: q.told, burying: q.burying, buried: q.buried, resumed: true}
+		t.r = nil
+	}
+	if !p.Waited {
+		q.dismiss(isSibling)
+	}
+	if t.r == nil {
+		t.r = &reader{client: p.Client, due: q.low}
+		q.readers = append(q.readers, t.r)
+	}
+	q.release(t.r, p.Offset) // the response was lost, or the client has started over
+	t.r.pulled, t.r.position, t.r.seen, t.r.idle = p.Offset, p.Offset, p.Now, false
+	return t
+}
+
+func (t *Turn) hasSought() bool {
+	told, wasTold := t.q.told[t.Client]
+	switch {
+	case !t.Seeks || wasTold && t.Offset == told:
+		return false
+	case t.r == nil: // it may have chosen the end before the group had an offset
+		return !t.q.resumed && t.Offset < t.q.low
+	}
+	return t.Offset != t.r.position && t.Offset != t.r.pulled
+}
+
+// From returns the first offset to pass to Decide.
+func (t *Turn) From() int64 {
+	at := max(t.r.due, t.q.low)
+	for t.q.finished.has(at) || t.r.held.has(at) {
+		at++
+	}
+	t.r.due = at
+	return at
+}
+
+// Decide decides about the message at the next offset. wants reports whether a cohort subscribes to it. Stop and Move end the turn.
+func (t *Turn) Decide(at int64, wants func(cohort int) bool) Action {
+	a := t.decide(at, wants)
+	if a != Stop && a != Move {
+		t.r.due = at + 1
+	}
+	return a
+}
+
+func (t *Turn) decide(at int64, wants func(cohort int) bool) Action {
+	q, leave := t.q, Pass
+	if t.Ordered {
+		leave = Stop
+	}
+	switch {
+	case q.finished.has(at) || t.r.held.has(at):
+		return Pass
+	case q.burying.has(at) || slices.ContainsFunc(q.readers, func(r *reader) bool { return r.held.has(at) }):
+		return leave
+	case at-q.low >= MaxSpan:
+		return Stop
+	}
+	wanted, wasKept := wants(t.Cohort), q.kept.has(at)
+	for c := 0; c < len(q.cohorts) && !wanted; c++ {
+		if c != t.Cohort && wants(c) {
+			q.kept.add(at)
+			return leave
+		}
+	}
+	switch {
+	case wanted:
+		q.kept.add(at)
+		return t.claim(at, wasKept, wants, leave)
+	case !wasKept:
+		q.finished.add(at)
+		return Filter
+	case t.Now < q.keepUntil:
+		q.hasOrphans = true
+		return leave
+	case q.buried >= maxBurying:
+		return Stop
+	}
+	q.burying.add(at)
+	q.buried++
+	return Bury
+}
+
+// claim decides about an open message that the client wants. wasKept reports that another reader has left it open.
+func (t *Turn) claim(at int64, wasKept bool, wants func(cohort int) bool, leave Action) Action {
+	q, isBehind := t.q, at < t.Offset
+	if t.Ordered && q.buried > 0 { // that may yet fail
+		return Stop
+	}
+	for _, other := range q.readers {
+		c := q.cohortOf(other.client)
+		if other == t.r || c < 0 || other.idle || other.position > at {
+			continue
+		}
+		// An ordered queue goes on with whoever asks first, because each change of reader waits for a commit.
+		hasPriority := isBehind || !t.Ordered && !wasKept && c == q.preferred()
+		if hasPriority && wants(c) {
+			other.due = min(other.due, at)
+			return leave
+		}
+	}
+	if isBehind {
+		t.moves = true
+		return Move
+	}
+	t.r.held.add(at)
+	t.r.deliveredAt = t.Now
+	return Deliver
+}
+
+// Skip finishes a message that the group has already sent back for a retry, and reports whether it was open.
+func (t *Turn) Skip(at int64) bool {
+	t.r.due = at + 1
+	wasOpen := !t.q.finished.has(at) && !slices.ContainsFunc(t.q.readers, func(r *reader) bool { return r.held.has(at) })
+	if wasOpen {
+		t.q.finished.add(at)
+	}
+	return wasOpen
+}
+
+// End ends the turn, and returns the offset at which the client continues. Call Respond if the client is told so.
+func (t *Turn) End() (next int64) {
+	t.q.advance(t.q.low)
+	if !t.moves {
+		return max(t.r.due, t.Offset)
+	}
+	// The client drops the messages that it has, and commits the offset to which it is moved.
+	if held, ok := t.r.held.first(t.q.low); ok {
+		return min(held, t.r.due)
+	}
+	return t.r.due
+}
+
+// Respond records the offset with which the client gets its response.
+func (t *Turn) Respond(next int64) { t.r.position = next }
+
+// AwaitsCommit reports whether the client holds messages, and when it got the latest.
+func (t *Turn) AwaitsCommit() (since int64, awaits bool) { return t.r.deliveredAt, !t.r.held.isEmpty() }

@@ -1,0 +1,240 @@
+package service
+
+import (
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/service/core"
+	"github.com/contrailmq/contrail/broker/service/group"
+	"github.com/contrailmq/contrail/broker/service/pop"
+	"github.com/contrailmq/contrail/broker/service/share"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/offset"
+)
+
+// An ordered consumer reports its progress only with its next pull, for which another cohort may be waiting. Its pulls therefore
+// wait only half as long as it has had its messages, within these limits.
+const (
+	minCommitWait = 5 * time.Millisecond
+	maxCommitWait = time.Second
+)
+
+// A sharedRead is one attempt to serve a pull from a shared queue.
+type sharedRead struct {
+	s    *Service
+	p    *pull
+	q    *sharedQueue
+	turn *share.Turn
+
+	accept func(message.View) bool // the pull's own Scan.Accept
+	next   int64                   // the offset that the turn decides next
+	last   share.Action
+	runs   []core.Delivery // the ranges of offsets that were delivered or filtered out
+}
+
+// sharedFor is Offsets.shared for a pull.
+func (s *Service) sharedFor(p *pull) *sharedQueue {
+	if p.req.Peek || p.req.Group == ToolsGroup {
+		return nil
+	}
+	return s.Offsets.shared(p.key())
+}
+
+// mustAwaitLeader reports whether a follower must not serve p, because only the leader knows which messages are its client's.
+func (s *Service) mustAwaitLeader(p *pull) bool {
+	if !p.req.Follower || p.req.Peek {
+		return false
+	}
+	stored, _ := s.store.Offsets.Applied(p.key())
+	members := s.store.Membership()
+	return stored.Client == offset.Shared || members.IsSplit(p.req.Group) && len(members.Cohorts(p.req.Group).Readers(p.req.Topic, true)) > 1
+}
+
+// tryShared is the part of try that reads, for a shared queue. It unlocks q.
+func (s *Service) tryShared(p *pull, q *sharedQueue, r *PullResult) *PullResult {
+	defer s.Offsets.unlock(q)
+	if stored, _ := s.store.Offsets.Applied(p.key()); stored.Client != offset.Shared { // a new leader would trust the clients
+		p.gated = true
+		return s.noMessagesAt(p, r, p.req.Offset)
+	}
+	isOrdered := p.req.Topic != RetryPrefix+p.req.Group && s.store.Locks.Any(s.store.Shard.LockNow(), p.req.Group)
+	turn := q.Begin(share.Pull{Client: p.identity.ClientID, Offset: p.req.Offset, Now: time.Now().UnixMilli(), Waited: p.heldSince > 0,
+		Ordered: isOrdered, Seeks: p.req.SysFlag&pullLite != 0 || p.req.SysFlag&(PullSubscription|PullCommitOffset) == PullSubscription})
+	if turn == nil { // it has yet to send a heartbeat, or to give up the queue
+		p.gated, p.due = true, p.due || p.heldSince > 0 && time.Since(time.UnixMicro(p.heldSince)) > maxCommitWait
+		return s.noMessagesAt(p, r, p.req.Offset)
+	}
+	read := &sharedRead{s: s, p: p, q: q, turn: turn}
+	err := read.scan(r)
+	next := turn.End()
+	read.report(r)
+	switch {
+	case read.last == share.Move:
+		r.Code, r.Remark, r.NextBegin = core.CodePullOffsetMoved, pullReset, next
+	case r.Messages > 0:
+		r.Code, r.Remark, r.NextBegin = core.CodeSuccess, pullFound, next
+	case err != nil:
+		p.Next = read.next
+		return s.readFailed(p, r, err)
+	case read.next < r.MaxOffset && !p.gated: // it has read enough for one attempt
+		r.Code, r.Remark, r.NextBegin = core.CodePullRetryImmediately, pullNoMatch, next
+	default:
+		s.limitWait(p, turn)
+		if r = s.noMessagesAt(p, r, next); r == nil {
+			return nil
+		}
+	}
+	turn.Respond(next)
+	p.start, p.Next = next, next
+	s.delivered(p, r) // the runs have been reported
+	if q.Settled() && read.last != share.Move {
+		s.Offsets.settle(q, p.identity.ClientID)
+	}
+	return r
+}
+
+// noMessagesAt is noMessages for a pull from a shared queue that continues at next.
+func (s *Service) noMessagesAt(p *pull, r *PullResult, next int64) *PullResult {
+	p.start, p.Next, p.Filtered, p.Skipped, r.NextBegin = next, next, 0, nil, next
+	if r = s.noMessages(p, r); r != nil && next > p.req.Offset {
+		r.Code, r.Remark = core.CodePullRetryImmediately, pullNoMatch
+	}
+	return r
+}
+
+// limitWait shortens the wait of an ordered consumer's pull while the other cohorts need its commit.
+func (s *Service) limitWait(p *pull, turn *share.Turn) {
+	since, awaits := turn.AwaitsCommit()
+	if !awaits || !turn.Ordered || p.heldSince > 0 {
+		return
+	}
+	wait := min(max(time.Since(time.UnixMilli(since))/2, minCommitWait), maxCommitWait)
+	p.req.SuspendMillis = min(p.req.SuspendMillis, wait.Milliseconds())
+	time.AfterFunc(wait+2*time.Millisecond, s.polls.wake) // the sweeper would be late
+}
+
+// settle ends the sharing of q, whose last reader is client.
+func (s *Offsets) settle(q *sharedQueue, client string) {
+	s.storeLow(q)
+	s.store.Shard.RetagOffset(q.key, offset.Shared, client)
+	s.endShare(q)
+}
+
+// scan reads every message from the turn's first offset on, because the other cohorts' filters need to see it too.
+func (x *sharedRead) scan(r *PullResult) error {
+	p := x.p
+	x.next = x.turn.From()
+	if x.next >= r.MaxOffset {
+		return nil
+	}
+	filter := p.Filter
+	x.accept = p.Accept
+	p.Next, p.Filter, p.Accept = x.next, new(core.Filter), func(v message.View) bool { return x.take(v, filter) }
+	err := x.s.scan(p, &r.Run)
+	if !x.hasEnded() {
+		x.skipTo(p.Next)
+	}
+	p.gated = p.gated || p.Starved || x.last == share.Stop
+	p.Filter, p.Accept, p.Starved, p.Filtered, p.Skipped, p.EvaluatedBytes = filter, x.accept, false, 0, nil, 0
+	return err
+}
+
+func (x *sharedRead) hasEnded() bool { return x.last == share.Stop || x.last == share.Move }
+
+// take reports whether v goes into the response. own is the filter of the pull.
+func (x *sharedRead) take(v message.View, own *core.Filter) bool {
+	if x.hasEnded() {
+		return false
+	}
+	x.skipTo(v.QueueOffset())
+	x.last = x.turn.Decide(x.next, x.wanting(v, own))
+	switch x.last {
+	case share.Stop, share.Move:
+		x.p.End = x.p.Next // ends the scan, unless it is 0
+		return false
+	case share.Deliver:
+		x.record(len(v))
+	case share.Filter:
+		x.record(0)
+	case share.Bury:
+		x.bury(x.next, v.Position())
+	}
+	x.next++
+	if x.p.EvaluatedBytes += len(v); x.p.EvaluatedBytes >= core.EvaluateMax {
+		x.p.End = x.next
+	}
+	return x.last == share.Deliver
+}
+
+// skipTo accounts for the messages that the scan has left out because the group has sent them back.
+func (x *sharedRead) skipTo(to int64) {
+	for ; x.next < to; x.next++ {
+		if x.turn.Skip(x.next) {
+			x.record(0)
+		}
+	}
+}
+
+// wanting returns a function that reports whether a cohort subscribes to v. A retry counts as a message of its original topic. If no
+// cohort subscribes to it, any may have it, as in a group that agrees: an operator can send a group any message that way.
+func (x *sharedRead) wanting(v message.View, own *core.Filter) func(cohort int) bool {
+	p, cohorts := x.p, x.q.cohorts
+	if x.accept != nil && !x.accept(v) {
+		return func(int) bool { return false }
+	}
+	if p.req.Topic != RetryPrefix+p.req.Group {
+		return func(c int) bool {
+			if c == x.turn.Cohort && p.req.SysFlag&PullSubscription != 0 { // its heartbeat may be older
+				return own.Match(v)
+			}
+			return x.s.store.Subscribes(cohorts[c].Subs, p.req.Topic, v)
+		}
+	}
+	origin := text(v.Properties(), message.PropRetryTopic)
+	subscribes := func(c *group.Cohort) bool { return x.s.store.Subscribes(c.Subs, origin, v) }
+	return func(c int) bool { return subscribes(cohorts[c]) || !slices.ContainsFunc(cohorts, subscribes) }
+}
+
+// record adds the next message to the runs. size is 0 if it is filtered out.
+func (x *sharedRead) record(size int) {
+	if n := len(x.runs); n == 0 || x.runs[n-1].To != x.next || len(x.runs[n-1].Skipped) == core.MaxSkipped {
+		x.runs = append(x.runs, core.Delivery{From: x.next})
+	}
+	d := &x.runs[len(x.runs)-1]
+	d.To = x.next + 1
+	if size > 0 {
+		d.Messages, d.Bytes = d.Messages+1, d.Bytes+size
+	} else {
+		d.Filtered, d.Skipped = d.Filtered+1, append(d.Skipped, x.next)
+	}
+}
+
+// report records each run as a delivery. The messages between them are another reader's, and must not appear as filtered out.
+func (x *sharedRead) report(r *PullResult) {
+	p, body := x.p, r.Body
+	subscription := p.req.Subscription
+	if p.req.SysFlag&PullSubscription == 0 {
+		subscription = x.q.cohorts[x.turn.Cohort].Subs[p.req.Topic].Expression
+	}
+	for _, d := range x.runs {
+		d.Client, d.Identity, d.Group, d.Topic, d.QueueID = p.req.Client, p.identity, p.req.Group, p.req.Topic, p.req.QueueID
+		d.Subscription, d.RequestedMicros, d.SentMicros, d.WaitedMicros = subscription, p.req.ReceivedMicros, time.Now().UnixMicro(), r.WaitedMicros
+		d.Pulled, body = body[:d.Bytes], body[d.Bytes:]
+		x.s.store.Delivered(&d)
+	}
+}
+
+// bury moves a message whose last subscriber has left to the dead-letter queue.
+func (x *sharedRead) bury(at, position int64) {
+	s, q, state, p := x.s, x.q, x.q.Queue, x.p
+	c := core.NewClient(p.req.Client.Addr, p.req.Client.Protocol)
+	letter := pop.DeadLetterRequest{Group: p.req.Group, Position: position, Reason: message.DeadUnsubscribed}
+	go func() {
+		result := make(chan *core.Error, 1)
+		s.deadLetter(c, letter, func(err *core.Error) { result <- err })
+		err := <-result
+		q.mu.Lock()
+		state.Buried(at, err == nil, time.Now().UnixMilli())
+		s.Offsets.unlock(q)
+	}()
+}

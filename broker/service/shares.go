@@ -1,0 +1,174 @@
+package service
+
+import (
+	"hash/crc32"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/service/core"
+	"github.com/contrailmq/contrail/broker/service/group"
+	"github.com/contrailmq/contrail/broker/service/share"
+	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/state/offset"
+	"github.com/contrailmq/contrail/broker/state/queue"
+)
+
+// This file keeps the state of the queues that several cohorts of a group pull (ADR 48). Only the group's offset is in the log, with
+// the client offset.Shared. From that a new leader knows that it cannot trust the clients' positions and commits.
+
+// shares holds the leader's shared queues. The zero value is ready to use.
+type shares struct {
+	term  atomic.Uint64 // term in which all was loaded
+	count atomic.Int64  // len(all); lets pulls skip the lock when it is 0
+	mu    sync.Mutex
+	all   map[offset.Key]*sharedQueue
+}
+
+// A sharedQueue is locked from Offsets.shared until Offsets.unlock.
+type sharedQueue struct {
+	mu sync.Mutex
+	*share.Queue
+	key     offset.Key
+	queue   *queue.Queue
+	term    uint64
+	version *group.Cohorts
+	cohorts []*group.Cohort // those of version that pull the topic
+	ended   bool            // it is no longer in shares.all
+}
+
+// shared returns the locked state of a queue that is shared, or has to be from now on. Otherwise it returns nil.
+func (s *Offsets) shared(k offset.Key) *sharedQueue {
+	if s.shares.count.Load() == 0 && s.shares.term.Load() == s.store.Shard.Term() && !s.store.Membership().IsSplit(k.Group) {
+		return nil
+	}
+	for {
+		q := s.findShared(k)
+		if q == nil {
+			return nil
+		}
+		q.mu.Lock()
+		if !q.ended && s.refresh(q) {
+			return q
+		}
+		wasEnded := q.ended
+		s.endShare(q)
+		q.mu.Unlock()
+		if !wasEnded {
+			return nil
+		}
+	}
+}
+
+func (s *Offsets) findShared(k offset.Key) *sharedQueue {
+	if !s.store.Leads() {
+		return nil
+	}
+	members, term := s.store.Membership(), s.store.Shard.Term()
+	begins := members.IsSplit(k.Group) && len(members.Cohorts(k.Group).Readers(k.Topic, true)) > 1
+	s.shares.mu.Lock()
+	defer s.shares.mu.Unlock()
+	if s.shares.term.Load() != term {
+		s.shares.all = map[offset.Key]*sharedQueue{}
+		for _, k := range s.store.Offsets.Shared() {
+			s.shares.all[k] = &sharedQueue{key: k, term: term}
+		}
+	}
+	if begins && s.shares.all[k] == nil {
+		s.shares.all[k] = &sharedQueue{key: k, term: term}
+	}
+	s.shares.count.Store(int64(len(s.shares.all)))
+	s.shares.term.Store(term)
+	return s.shares.all[k]
+}
+
+func (s *Offsets) endShare(q *sharedQueue) {
+	q.ended = true
+	s.shares.mu.Lock()
+	defer s.shares.mu.Unlock()
+	if s.shares.all[q.key] == q {
+		delete(s.shares.all, q.key)
+		s.shares.count.Store(int64(len(s.shares.all)))
+	}
+}
+
+// refresh brings q up to date with the stored offset and the group's members. It returns false if the group has no offset there.
+func (s *Offsets) refresh(q *sharedQueue) bool {
+	stored, hasOffset := s.store.Offsets.Get(q.key)
+	at, missing := s.store.Queue(q.key.Topic, q.key.QueueID)
+	if !hasOffset || missing != nil {
+		return false
+	}
+	now := time.Now().UnixMilli()
+	if isMoved := stored.Client != offset.Shared; q.Queue == nil || isMoved { // by a reset, for example
+		mayInherit := q.Queue == nil && isMoved && !offset.IsReset(stored.Client)
+		seat := crc32.ChecksumIEEE([]byte(s.store.Opts.Broker+"/"+q.key.Topic))>>8 + uint32(q.key.QueueID)
+		q.Queue, q.queue, q.version = share.New(stored.Offset, int(seat), !mayInherit), at, nil
+		if last, ok := s.store.LastPulls.Get(q.key); ok && mayInherit && last.Term == q.term {
+			q.Inherit(last.Client, max(last.Offset, last.Next), now)
+		}
+	}
+	if stored.Client != offset.Shared && !s.ResetPending(q.key.Group, q.key.Topic, q.key.QueueID) {
+		s.store.Shard.RetagOffset(q.key, stored.Client, offset.Shared)
+	}
+	if version := s.store.Membership().Cohorts(q.key.Group); version != q.version {
+		q.version, q.cohorts = version, version.Readers(q.key.Topic, true)
+		ids := make([][]string, len(q.cohorts))
+		for i, c := range q.cohorts {
+			ids[i] = c.IDs
+		}
+		q.Regroup(ids, now)
+	}
+	first, _, _ := at.Bounds()
+	q.Update(now, first, func(client string) bool { return s.hasLock(q, client) })
+	return true
+}
+
+// unlock stores the group's offset, and retries the waiting pulls that may find something new.
+func (s *Offsets) unlock(q *sharedQueue) {
+	s.storeLow(q)
+	wakes, at := q.TakeWake(), q.queue
+	q.mu.Unlock()
+	if wakes {
+		s.polls.moved(at, q.key.Group)
+	}
+}
+
+// storeLow stores the group's offset, unless something else has moved it.
+func (s *Offsets) storeLow(q *sharedQueue) {
+	k := q.key
+	stored, _ := s.store.Offsets.Get(k)
+	isLeaders := !q.ended && s.store.Leads() && s.store.Shard.Term() == q.term
+	if !isLeaders || stored.Client != offset.Shared || stored.Offset == q.Low() || s.ResetPending(k.Group, k.Topic, k.QueueID) {
+		return
+	}
+	now := time.Now()
+	s.store.Out.RecordAck(k.Group, now.UnixMilli())
+	s.store.Shard.NoteOffset(&entry.Offset{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Offset: q.Low(), Client: offset.Shared,
+		AtMicros: now.UnixMicro()})
+}
+
+// commitShared passes a commit to its queue's shared state, and reports whether there is one. The commit of a tool moves a group
+// without consumers as usual.
+func (s *Offsets) commitShared(o *entry.Offset, awaited bool) bool {
+	q := s.shared(keyOf(o))
+	if q == nil {
+		return false
+	}
+	defer s.unlock(q)
+	if awaited && o.Client == "" && len(q.cohorts) == 0 {
+		return false
+	}
+	q.Commit(o.Client, o.Offset)
+	return true
+}
+
+// tellShared records that a client has queried its offset.
+func (s *Offsets) tellShared(c *core.Client, k offset.Key) (at int64, isShared bool) {
+	q := s.shared(k)
+	if q == nil {
+		return 0, false
+	}
+	defer s.unlock(q)
+	return q.Tell(c.Identity().ClientID), true
+}
