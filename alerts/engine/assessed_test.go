@@ -14,7 +14,7 @@ import (
 
 func TestEveryAlertOfAFindingIsARule(t *testing.T) {
 	for _, id := range []string{findings.AlertOffline, findings.AlertStalled, findings.AlertBlocked, findings.AlertLate,
-		findings.AlertMixed, findings.AlertIncident} {
+		findings.AlertIncident} {
 		if r, ok := rules.Find(id); !ok || !r.Assessed {
 			t.Errorf("%s: %+v", id, r)
 		}

@@ -83,7 +83,7 @@ func TestLossesOutliveTheirFindings(t *testing.T) {
 // After a restart, consumers reconnect, and a finding about them is a warning until its wait has passed again.
 func TestARestartDoesNotResolveAVisibleProblem(t *testing.T) {
 	r := newEpisodeRun(t)
-	major := r.finding(findings.SubscriptionsVary, findings.Major, findings.AlertMixed)
+	major := r.finding(findings.SubscriptionsVary, findings.Major, findings.AlertLate)
 	warning := r.finding(findings.SubscriptionsVary, findings.Warning, "")
 	r.run(time.Minute, major)
 	r.restart()

@@ -104,7 +104,7 @@ func cameBack(l catalog.Locale, a *engine.Alarm, code string) string {
 
 // consequenceRules lists the rules whose "meaning" text describes the impact of the problem. For all other rules, that
 // text describes the usual cause.
-var consequenceRules = []string{"unread-deleted", "unread-deleted-soon", "ordered-queue-blocked", "subscriptions-differ",
+var consequenceRules = []string{"unread-deleted", "unread-deleted-soon", "ordered-queue-blocked",
 	"client-id-shared", "order-not-kept", "dead-letters", "dead-letters-expire", "disk-nearly-full", "log-store-down",
 	"clock-jumped", "certificate-expiring", "certificate-reload-failed", "limit-near", "files-near-limit", "trail-down", "node-unfit"}
 

@@ -167,12 +167,12 @@ groups:
           summary: A queue of {{ $labels.topic }} has been blocked for {{ $labels.consumer_group }} for {{ $value | humanizeDuration }} (threshold 1m)
       - alert: ContrailSubscriptionsDiffer
         expr: 1 - min by (cluster, namespace, service, consumer_group) (contrail_group_subscriptions_consistent) > 0
-        for: 5m
+        for: 1h0m
         labels:
           alarm: subscriptions-differ
-          severity: major
+          severity: warning
         annotations:
-          description: Some messages may never reach a consumer that wants them. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
+          description: No message is skipped, but an instance may have been forgotten, or another application may share the group. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_build_info{namespace=%[1]q,service=%[2]q,cluster=%[3]q} or on () contrail_build_info{namespace=%[1]q,service=%[2]q} or on () up{namespace=%[1]q,service=%[2]q,job=''contrail''}" $labels.namespace $labels.service $labels.cluster $labels.node_id) }}{{ or (first . | label "contrail_console") (first . | label "instance" | print "http://") }}{{ end }}{{ end }}/docs/runbook#subscriptions-differ'
           summary: The consumers of {{ $labels.consumer_group }} have different subscriptions

@@ -416,23 +416,23 @@ tests:
       - series: contrail_leader{cluster="c",node_id="n1",instance="10.0.0.1:8080"}
         values: "0x1000"
       - series: contrail_group_subscriptions_consistent{cluster="c",consumer_group="billing"}
-        values: "0x10"
+        values: "0x70"
       - series: contrail_group_subscriptions_consistent{cluster="c",consumer_group="fine"}
-        values: 1x10
+        values: 1x70
     alert_rule_test:
-      - eval_time: 4m
+      - eval_time: 59m
         alertname: ContrailSubscriptionsDiffer
         exp_alerts: []
-      - eval_time: 6m
+      - eval_time: 61m
         alertname: ContrailSubscriptionsDiffer
         exp_alerts:
           - exp_labels:
               alarm: subscriptions-differ
               cluster: c
               consumer_group: billing
-              severity: major
+              severity: warning
             exp_annotations:
-              description: Some messages may never reach a consumer that wants them. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
+              description: No message is skipped, but an instance may have been forgotten, or another application may share the group. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
               page: http://10.0.0.2:8080/groups/billing
               runbook_url: http://10.0.0.2:8080/docs/runbook#subscriptions-differ
               summary: The consumers of billing have different subscriptions

@@ -109,11 +109,11 @@ var scenarios = []scenario{
 		"consumer_group": "a|b%1", "topic": "orders"},
 		summary: "A queue of orders has been blocked for a|b%1 for 1m 40s (threshold 1m)",
 		series:  []string{`contrail_group_blocked_seconds{cluster="c",consumer_group="a|b%1",topic="orders"} 100x5`}},
-	{id: "subscriptions-differ", at: "6m", labels: ofGroup(),
+	{id: "subscriptions-differ", at: "61m", labels: ofGroup(),
 		summary: "The consumers of billing have different subscriptions", series: []string{
-			`contrail_group_subscriptions_consistent{` + billing + `} 0x10`,
+			`contrail_group_subscriptions_consistent{` + billing + `} 0x70`,
 			`contrail_group_subscriptions_consistent{` +
-				fine + `} 1x10`}},
+				fine + `} 1x70`}},
 	{id: "client-id-shared", at: "3m", labels: ofGroup(), summary: "Client IDs of billing that are used by two processes: 1",
 		series: []string{
 			`contrail_group_shared_client_ids{` + billing + `} 1x10`, `contrail_group_shared_client_ids{` + fine +

@@ -72,8 +72,8 @@ var groups = []Rule{
 		Page:      "/groups/{consumer_group}",
 	},
 	{
-		ID: "subscriptions-differ", Alert: "ContrailSubscriptionsDiffer", Assessed: true,
-		Severity: Major, Hold: 5 * minute,
+		ID: "subscriptions-differ", Alert: "ContrailSubscriptionsDiffer",
+		Severity: Warning, Hold: 60 * minute,
 		Value:   SubscriptionsDiffer,
 		Summary: `The consumers of {{ $labels.consumer_group }} have different subscriptions`,
 		Page:    "/groups/{consumer_group}",

@@ -132,8 +132,8 @@ subscriptions-differ.summary:
   en: "The consumers of {consumer_group} {ended:tense|have|had} different subscriptions"
   zh: "{consumer_group} 的消费者订阅关系不一致"
 subscriptions-differ.meaning:
-  en: "Some messages may never reach a consumer that wants them."
-  zh: "部分消息可能永远到不了订阅它们的消费者。"
+  en: "No message is skipped, but an instance may have been forgotten, or another application may share the group."
+  zh: "消息不会被跳过，但可能有实例被遗漏，或有其他应用共用了该消费组。"
 subscriptions-differ.first-step:
   en: "Compare the subscriptions on the group's page, and deploy the same version to all consumers."
   zh: "在消费组页面比较各消费者的订阅，并将它们统一到同一版本。"

@@ -519,6 +519,9 @@ counts-copies:
 repeats:
   en: "It ended and came back {repeats:count|time|times}."
   zh: "该问题曾结束又再次出现 {repeats:number} 次。"
+subscriptions-kept:
+  en: "Each message is kept for a consumer that subscribes to it."
+  zh: "每条消息都会留给订阅了它的消费者。"
 subscriptions-lose:
   en: "With different subscriptions, messages can be filtered out wrongly, and queues can go unread."
   zh: "订阅关系不一致时，消息可能被错误过滤，队列也可能无人消费。"
@@ -687,8 +690,8 @@ start-producer:
   en: "Start a producer of {producer}. The transactions wait for it until the retention ends."
   zh: "请启动 {producer} 的生产者。这些事务会一直等待，直到保留时间结束。"
 align-subscriptions:
-  en: "If another service has joined the group, give it a group of its own. Otherwise finish or revert the rollout. Until then, messages may be skipped."
-  zh: "如果有其他服务加入了该消费组，请让它使用单独的组；否则请完成或回滚本次发布。在此之前，消息可能被跳过。"
+  en: "If another service has joined the group, give it a group of its own. Otherwise finish or revert the rollout."
+  zh: "如果有其他服务加入了该消费组，请让它使用单独的组；否则请完成或回滚本次发布。"
 check-delays:
   en: "Check how the producers compute the delivery time: its unit, their clocks and the delay level."
   zh: "检查生产者如何计算投递时间：单位、时钟和延迟级别。"

@@ -153,11 +153,8 @@ check-subscriptions:
   en: "All consumers have the same subscriptions."
   zh: "所有消费者的订阅关系一致。"
 check-subscriptions-differ:
-  en: "These consumers subscribe differently from the others: {members}. Each queue goes to one consumer regardless, so some messages may never be processed."
-  zh: "这些消费者的订阅关系与其他的不一致：{members}。每个队列仍只分配给一个消费者，因此部分消息可能永远不会被处理。"
-check-subscriptions-differ-unassigned:
-  en: "These consumers subscribe differently from the others: {members}. If their filters for one topic differ, a consumer may miss messages that its own filter accepts."
-  zh: "这些消费者的订阅关系与其他的不一致：{members}。如果同一主题的过滤条件不同，消费者可能收不到符合自身过滤条件的消息。"
+  en: "These consumers subscribe differently from the others: {members}. Each message is kept for a consumer that subscribes to it."
+  zh: "这些消费者的订阅关系与其他的不一致：{members}。每条消息都会留给订阅了它的消费者。"
 check-ids:
   en: "Each consumer has its own client ID."
   zh: "每个消费者的客户端 ID 都不相同。"

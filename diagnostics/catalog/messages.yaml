@@ -296,9 +296,6 @@ step.queue-unowned:
 step.shared-client-id:
   en: "Give each process its own client ID (instanceName)."
   zh: "请为每个进程设置不同的客户端 ID（instanceName）。"
-step.topic-not-shared:
-  en: "Subscribe all consumers of the group to the same topics, or split the group."
-  zh: "请让组内所有消费者订阅相同的主题，或拆分消费组。"
 step.requests-rejected:
   en: "Correct the consumer's credentials, permissions or request, as the error indicates."
   zh: "请根据错误信息修正消费者的凭证、权限或请求。"
@@ -615,9 +612,6 @@ fact.queue-unowned:
 fact.shared-client-id:
   en: "queue {queue} has not been read for {idle:duration}; two processes use the client ID {client}, so they read the same queues"
   zh: "队列 {queue} 已有 {idle:duration}无人读取；两个进程使用同一个客户端 ID {client}，因此分到了相同的队列"
-fact.topic-not-shared:
-  en: "queue {queue} has not been read for {idle:duration}; {client} is assigned queues of {topic} but does not subscribe to it"
-  zh: "队列 {queue} 已有 {idle:duration}无人读取；{client} 参与 {topic} 的队列分配，却没有订阅该主题"
 fact.requests-rejected:
   en: "the broker rejects requests of {group} for {topic}: {error}"
   zh: "Broker 拒绝了 {group} 对 {topic} 的请求：{error}"

@@ -109,21 +109,14 @@ func (g *group) newest() (at int64) {
 // assignsQueues reports whether each queue has one owner. Broadcasting and pop consumers read all queues.
 func (g *group) assignsQueues() bool { return !g.state.Broadcasts() && !g.pops() }
 
-// findMixedSubscriptions reports consumers with different subscriptions.
+// findMixedSubscriptions reports consumers with different subscriptions. That does no harm by itself.
 func (g *group) findMixedSubscriptions(a *Analyzer) *Finding {
 	last := a.active(SubscriptionsVary, g.name, "")
 	if g.online < 2 || g.state.Consistent || last == nil && span(g.newest(), g.now) <= noticeAfter {
 		return nil
 	}
-	effect := "subscriptions-miss"
-	if g.assignsQueues() {
-		effect = "subscriptions-lose"
-	}
-	f := g.finding(SubscriptionsVary, "subscriptions-differ", g.newest()).note(effect, g.page(subscriptionsTab))
+	f := g.finding(SubscriptionsVary, "subscriptions-differ", g.newest()).note("subscriptions-kept", g.page(subscriptionsTab))
 	f.Level = 1
-	if span(cmp.Or(last, f).SinceMicros, g.now) > mixedFor {
-		f.harms(lostMessages, AlertMixed)
-	}
 	f.noteChange(g.changeBefore(cmp.Or(last, f).SinceMicros, ""))
 	return f.advise("align-subscriptions", g.page(subscriptionsTab))
 }

@@ -88,7 +88,6 @@ const (
 	AlertStalled  = "group-stalled"
 	AlertBlocked  = "ordered-queue-blocked"
 	AlertLate     = "group-late"
-	AlertMixed    = "subscriptions-differ"
 	AlertIncident = "incident"
 )
 

@@ -27,7 +27,7 @@ func (h harm) severity() Severity {
 // AlertSeverities holds the severity of the findings that notify through each built-in rule, which is also the rule's.
 // AlertIncident is absent, because that alert takes the severity of its finding.
 var AlertSeverities = map[string]Severity{AlertOffline: Critical, AlertStalled: Critical, AlertBlocked: Critical,
-	AlertLate: Major, AlertMixed: Major}
+	AlertLate: Major}
 
 // onlyLate reports whether the harm that a rule last observed was a missed deadline, whatever the episode's severity.
 func (f *Finding) onlyLate() bool {

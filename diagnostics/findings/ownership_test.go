@@ -16,13 +16,13 @@ func TestOnlyAssignedQueuesCanGoUnread(t *testing.T) {
 		change     func(*inspect.Group)
 		mixed, ids string
 	}{
-		"pull":      {func(*inspect.Group) {}, "subscriptions-lose", "same-queues"},
-		"broadcast": {func(g *inspect.Group) { g.Model = "BROADCASTING" }, "subscriptions-miss", "shared-id-counts-once"},
+		"pull":      {func(*inspect.Group) {}, "subscriptions-kept", "same-queues"},
+		"broadcast": {func(g *inspect.Group) { g.Model = "BROADCASTING" }, "subscriptions-kept", "shared-id-counts-once"},
 		"pop": {func(g *inspect.Group) {
 			for i := range g.Members {
 				g.Members[i].Protocol = "grpc"
 			}
-		}, "subscriptions-miss", "shared-id-counts-once"},
+		}, "subscriptions-kept", "shared-id-counts-once"},
 	} {
 		w := healthy(t)
 		w.unchecked = true

@@ -66,8 +66,6 @@ const (
 	// deletionWarning is how long before retention deletes a paused message that becomes critical. It matches the alert
 	// unread-deleted-soon.
 	deletionWarning = 4 * time.Hour
-	// mixedFor is how long subscriptions may differ during a rollout. It matches the alert subscriptions-differ.
-	mixedFor = 5 * time.Minute
 	// sharedFor is how long two processes may share a client ID during a restart. It matches the alert client-id-shared.
 	sharedFor = 2 * time.Minute
 	// deadLettersFor is how long after the last dead letter their episode ends. It matches the alert dead-letters.

@@ -135,13 +135,13 @@ func (c *checker) checkBasics() {
 		return
 	}
 	c.fine(ItemConsumers, n, onMembers, "check-consumers", "members", n)
-	differ, sharedIDs := "check-subscriptions-differ", "check-ids-shared"
+	sharedIDs := "check-ids-shared"
 	if c.snap.unassigned() { // the consequences for the owners of queues do not apply
-		differ, sharedIDs = "check-subscriptions-differ-unassigned", "check-ids-shared-unassigned"
+		sharedIDs = "check-ids-shared-unassigned"
 	}
 	if outliers := c.minoritySubscribers(); !c.g.Consistent {
 		c.addObserved(ItemSubscriptions, findings.SubscriptionsVary, int64(len(outliers)), onSubscriptions,
-			newSentence(differ, "members", findings.List(outliers)), newSentence("next-subscriptions"), outliers...)
+			newSentence("check-subscriptions-differ", "members", findings.List(outliers)), newSentence("next-subscriptions"), outliers...)
 	} else {
 		c.fine(ItemSubscriptions, 0, onSubscriptions, "check-subscriptions")
 	}

@@ -24,7 +24,6 @@ const (
 	notPulled      = "not-pulled"
 	queueUnowned   = "queue-unowned"
 	sharedClientID = "shared-client-id"
-	topicNotShared = "topic-not-shared"
 	consumerFull   = "consumer-full"
 )
 
@@ -82,14 +81,9 @@ func (f *facts) idleReason() (Evidence, bool) {
 	if len(f.g.Members) == 0 || f.g.Awaited > 0 || message.IsLite(q.QueueID) || q.ReadySince > 0 {
 		return Evidence{}, false
 	}
-	oldest, pulls, without := f.now, true, ""
+	oldest, pulls := f.now, true
 	for _, m := range f.g.Members {
 		oldest, pulls = min(oldest, m.ConnectedAt), pulls && m.Pulls()
-		subscribes := slices.ContainsFunc(m.Subscriptions,
-			func(s inspect.Subscription) bool { return s.Topic == f.m.Topic })
-		if !subscribes && len(m.Subscriptions) > 0 && f.m.Owner() == "" {
-			without = m.ClientID
-		}
 	}
 	idle := time.Duration(f.now-max(q.LastPull, f.m.AppendedMicros/1000, oldest)) * time.Millisecond
 	if idle < idleAfter {
@@ -100,8 +94,6 @@ func (f *facts) idleReason() (Evidence, bool) {
 	case !pulls || f.reader.Pops || f.reader.Broadcasts || f.m.PopGroup != "": // queues have no owners
 	case len(f.g.SharedIDs) > 0 && q.InFlight == 0:
 		code, client = sharedClientID, f.g.SharedIDs[0]
-	case without != "" && q.InFlight == 0:
-		code, client = topicNotShared, without
 	case !owned:
 		code = queueUnowned
 	case q.InFlight > 0:

@@ -33,11 +33,6 @@ func TestEachObstacleHasAVerdictAndANextStep(t *testing.T) {
 		sharedClientID: func(g *inspect.Group, q *inspect.GroupQueue) {
 			q.LastPull, g.SharedIDs = 0, []string{"c1"}
 		},
-		topicNotShared: func(g *inspect.Group, q *inspect.GroupQueue) {
-			q.LastPull = 0
-			g.Members = append(g.Members,
-				inspect.Member{ClientID: "c2", Subscriptions: []inspect.Subscription{{Topic: "refunds"}}})
-		},
 	}
 	for _, code := range []string{inspect.GroupDisabled, inspect.TopicUnreadable, inspect.BroadcastDisabled,
 		inspect.InvalidFilter, inspect.LowerPriority, inspect.InFlightLimit, inspect.LeaseLimit, inspect.OffsetLimit,

@@ -177,12 +177,12 @@ groups:
           summary: A queue of {{ $labels.topic }} has been blocked for {{ $labels.consumer_group }} for {{ $value | humanizeDuration }} (threshold 1m)
       - alert: ContrailSubscriptionsDiffer
         expr: 1 - min by (cluster, namespace, service, consumer_group) (contrail_group_subscriptions_consistent{namespace="__NAMESPACE__",service="__SERVICE__"}) > 0
-        for: 5m
+        for: 1h0m
         labels:
           alarm: subscriptions-differ
-          severity: major
+          severity: warning
         annotations:
-          description: Some messages may never reach a consumer that wants them. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
+          description: No message is skipped, but an instance may have been forgotten, or another application may share the group. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
           page: __CONSOLE__/groups/{{ $labels.consumer_group | urlquery }}
           runbook_url: __CONSOLE__/docs/runbook#subscriptions-differ
           summary: The consumers of {{ $labels.consumer_group }} have different subscriptions
