@@ -325,3 +325,90 @@ func TestAPoppedMessageWhoseSubscriberHasLeftBecomesADeadLetter(t *testing.T) {
 		})
 	}
 }
+
+func TestAMessageFromBeforeTheReleaseIsKeptToo(t *testing.T) {
+	withRelease(t, func(t *testing.T, r *release) {
+		old := r.join("old", "remoting", "packed")
+		r.send("packed", "other")
+		old.pulls("packed")
+		next := r.join("new", "remoting", "shipped")
+		next.pulls()
+		old.leave()
+		next.pulls()
+		time.Sleep(31 * time.Second)
+		next.pulls()
+		r.expectOrphans("packed")
+	})
+}
+
+func TestASeekSkipsOrRepeatsWithoutLosingAnotherMembersMessages(t *testing.T) {
+	withRelease(t, func(t *testing.T, r *release) {
+		old := r.join("old", "remoting", "packed")
+		old.pulls()
+		next := r.join("new", "remoting", "shipped")
+		seek := func(to int64) []string {
+			return messages(t, pullOnce(r.Service, &PullRequest{Client: old.client, Group: "g", Topic: "orders", Offset: to,
+				SysFlag: pullLite | PullSubscription, Subscription: "packed"}))
+		}
+		r.send("shipped", "packed", "packed")
+		if forward, back := seek(2), seek(1); len(forward) != 1 || len(back) != 2 {
+			t.Errorf("a seek to 2 returns %q, and then one to 1 %q", forward, back)
+		}
+		next.pulls("shipped")
+	})
+}
+
+func TestAResetMovesEveryMemberThatHoldsMessages(t *testing.T) {
+	withRelease(t, func(t *testing.T, r *release) {
+		old := r.join("old", "remoting", "packed")
+		old.pulls()
+		next := r.join("new", "remoting", "shipped")
+		r.send("packed")
+		old.pulls("packed")
+		if _, err := r.Offsets.Reset(ResetRequest{Group: "g", Topic: "orders", QueueID: 0, Offset: 1}); err != nil {
+			t.Fatal(err)
+		}
+		next.isMovedTo(1)
+		old.isMovedTo(1)
+	})
+}
+
+func TestAConsumerInNoCohortIsServedAfterTheMembersHaveLeft(t *testing.T) {
+	withRelease(t, func(t *testing.T, r *release) {
+		old := r.join("old", "remoting", "packed")
+		old.pulls()
+		next := r.join("new", "remoting", "shipped")
+		next.pulls()
+		old.leave()
+		next.leave()
+		r.send("packed")
+		heartbeat(r.registry, group.ConsumerData{}) // as a lite pull consumer with assigned queues
+		assigned := &instance{r: r, client: core.NewClient(addr, "remoting"), expression: "*"}
+		assigned.client.SetIdentity(core.Identity{ClientID: "c"})
+		assigned.pulls("packed")
+		assigned.commit()
+		r.expectOffset(1)
+	})
+}
+
+func TestAPopWithoutAHeartbeatFiltersOutNothingOfTheMembers(t *testing.T) {
+	withRelease(t, func(t *testing.T, r *release) {
+		old, next := r.join("old", "remoting", "packed"), r.join("new", "remoting", "shipped")
+		old.client = core.NewClient(addr, "remoting")
+		r.send("shipped")
+		old.pops(anyOrder)
+		next.pops(anyOrder, "shipped")
+	})
+}
+
+func TestWhatIsSentWhileTheWholeGroupIsAwayIsNotKeptForAMember(t *testing.T) {
+	withRelease(t, func(t *testing.T, r *release) {
+		old, next := r.join("old", "grpc", "*"), r.join("new", "grpc", "shipped")
+		next.pops(anyOrder)
+		old.leave()
+		time.Sleep(time.Hour)
+		r.send("packed", "shipped")
+		next.pops(anyOrder, "shipped")
+		r.expectOrphans()
+	})
+}

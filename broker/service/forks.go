@@ -99,15 +99,17 @@ func (s *Offsets) QueryFor(c *core.Client, group, topic string, queueID int32, s
 
 // CommitFrom is like Commit for an offset that a client has sent. It rejects one that may come from before a fork.
 func (s *Offsets) CommitFrom(c *core.Client, o entry.Offset, done func(*core.Error)) {
-	switch mayCommit := s.mayCommit(c, &o, done != nil); {
-	case mayCommit && !s.commitShared(&o, done != nil):
+	if !s.mayCommit(c, &o, done != nil) {
+		if done != nil {
+			done(core.Reject(core.CodeInvalidParameter, "offset %d of group [%s] in %s queue %d may be from before a promotion or a restore; "+
+				"use contrail group reset-offset to skip messages", o.Offset, o.Group, o.Topic, o.QueueID))
+		}
+		return
+	}
+	if isShared, err := s.commitShared(c, &o, done != nil); !isShared {
 		s.Commit(o, done)
-	case done == nil:
-	case mayCommit:
-		done(nil)
-	default:
-		done(core.Reject(core.CodeInvalidParameter, "offset %d of group [%s] in %s queue %d may be from before a promotion or a restore; "+
-			"use contrail group reset-offset to skip messages", o.Offset, o.Group, o.Topic, o.QueueID))
+	} else if done != nil {
+		done(err)
 	}
 }
 

@@ -21,12 +21,6 @@ func sideLock(q locks.Queue, c *group.Cohort) locks.Queue {
 	return q
 }
 
-// withoutSide undoes sideLock, and reports whether q is a side lock.
-func withoutSide(q locks.Queue) (plain locks.Queue, isSide bool) {
-	q.Broker, _, isSide = strings.Cut(q.Broker, "\x00")
-	return q, isSide
-}
-
 // LockQueues locks or renews, for a client of a consumer group, those queues that no other client with the same subscriptions holds.
 // It returns the ones that the client now holds.
 func (s *Service) LockQueues(ctx context.Context, name, client string, queues []locks.Queue) ([]locks.Queue, *core.Error) {
@@ -40,7 +34,7 @@ func (s *Service) LockQueues(ctx context.Context, name, client string, queues []
 	}
 	held, err := s.store.Shard.Lock(ctx, name, client, names)
 	for i := range held {
-		held[i], _ = withoutSide(held[i])
+		held[i].Broker, _, _ = strings.Cut(held[i].Broker, "\x00")
 	}
 	return held, s.store.Reject(err)
 }
@@ -66,11 +60,15 @@ func (s *Service) lockNames(name, client string, cohorts *group.Cohorts, own *gr
 
 // UnlockQueues releases the client's locks on the given queues.
 func (s *Service) UnlockQueues(ctx context.Context, name, client string, queues []locks.Queue) *core.Error {
-	sides := slices.DeleteFunc(s.store.Locks.Of(s.store.Shard.LockNow(), name, client), func(held locks.Queue) bool {
-		plain, isSide := withoutSide(held)
-		return !isSide || !slices.Contains(queues, plain)
-	})
-	return s.store.Reject(s.store.Shard.Unlock(ctx, name, client, slices.Concat(queues, sides)))
+	names := slices.Clone(queues)
+	if own := s.store.Membership().Cohorts(name).Of(client); own != nil {
+		for _, q := range queues {
+			if side := sideLock(q, own); s.store.Locks.Holder(s.store.Shard.LockNow(), name, side) == client {
+				names = append(names, side)
+			}
+		}
+	}
+	return s.store.Reject(s.store.Shard.Unlock(ctx, name, client, names))
 }
 
 // hasLock reports whether a client holds a lock of any kind on q.

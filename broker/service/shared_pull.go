@@ -32,12 +32,24 @@ type sharedRead struct {
 	runs   []core.Delivery // the ranges of offsets that were delivered or filtered out
 }
 
-// sharedFor is Offsets.shared for a pull.
+// sharedFor is Offsets.shared for a pull. A client that is in no cohort reads the queue on its own. One that has not identified itself and
+// relies on a registered subscription is probably a member that has reconnected, and must wait for its heartbeat.
 func (s *Service) sharedFor(p *pull) *sharedQueue {
-	if p.req.Peek || p.req.Group == ToolsGroup {
+	if p.req.Peek || p.req.Group == ToolsGroup || p.req.Client == nil {
 		return nil
 	}
-	return s.Offsets.shared(p.key())
+	q := s.Offsets.shared(p.key())
+	if q == nil {
+		return nil
+	}
+	p.identity = p.req.Client.Identity() // the heartbeat may have arrived while it waited
+	mayBeMember := p.identity.ClientID == "" && p.req.Client.Protocol != "grpc" && p.req.SysFlag&PullSubscription == 0
+	if q.Has(p.identity.ClientID) || mayBeMember {
+		return q
+	}
+	s.Offsets.settleFor(q, p.req.Client)
+	s.Offsets.unlock(q)
+	return nil
 }
 
 // mustAwaitLeader reports whether a follower must not serve p, because only the leader knows which messages are its client's.
@@ -65,7 +77,12 @@ func (s *Service) tryShared(p *pull, q *sharedQueue, r *PullResult) *PullResult 
 		return s.noMessagesAt(p, r, p.req.Offset)
 	}
 	read := &sharedRead{s: s, p: p, q: q, turn: turn}
-	err := read.scan(r)
+	var err error
+	if turn.MovesAtOnce() {
+		read.last = share.Move
+	} else {
+		err = read.scan(r)
+	}
 	next := turn.End()
 	read.report(r)
 	switch {
@@ -128,8 +145,11 @@ func (x *sharedRead) scan(r *PullResult) error {
 		return nil
 	}
 	filter := p.Filter
+	if p.req.SysFlag&PullSubscription != 0 {
+		x.q.pulledWith[x.q.cohorts[x.turn.Cohort].Key] = filter
+	}
 	x.accept = p.Accept
-	p.Next, p.Filter, p.Accept = x.next, new(core.Filter), func(v message.View) bool { return x.take(v, filter) }
+	p.Next, p.Filter, p.Accept = x.next, new(core.Filter), x.take
 	err := x.s.scan(p, &r.Run)
 	if !x.hasEnded() {
 		x.skipTo(p.Next)
@@ -141,13 +161,13 @@ func (x *sharedRead) scan(r *PullResult) error {
 
 func (x *sharedRead) hasEnded() bool { return x.last == share.Stop || x.last == share.Move }
 
-// take reports whether v goes into the response. own is the filter of the pull.
-func (x *sharedRead) take(v message.View, own *core.Filter) bool {
+// take reports whether v goes into the response.
+func (x *sharedRead) take(v message.View) bool {
 	if x.hasEnded() {
 		return false
 	}
 	x.skipTo(v.QueueOffset())
-	x.last = x.turn.Decide(x.next, x.wanting(v, own))
+	x.last = x.turn.Decide(x.next, x.wanting(v))
 	switch x.last {
 	case share.Stop, share.Move:
 		x.p.End = x.p.Next // ends the scan, unless it is 0
@@ -177,15 +197,15 @@ func (x *sharedRead) skipTo(to int64) {
 
 // wanting returns a function that reports whether a cohort subscribes to v. A retry counts as a message of its original topic. If no
 // cohort subscribes to it, any may have it, as in a group that agrees: an operator can send a group any message that way.
-func (x *sharedRead) wanting(v message.View, own *core.Filter) func(cohort int) bool {
+func (x *sharedRead) wanting(v message.View) func(cohort int) bool {
 	p, cohorts := x.p, x.q.cohorts
 	if x.accept != nil && !x.accept(v) {
 		return func(int) bool { return false }
 	}
 	if p.req.Topic != RetryPrefix+p.req.Group {
 		return func(c int) bool {
-			if c == x.turn.Cohort && p.req.SysFlag&PullSubscription != 0 { // its heartbeat may be older
-				return own.Match(v)
+			if f := x.q.pulledWith[cohorts[c].Key]; f != nil {
+				return f.Match(v)
 			}
 			return x.s.store.Subscribes(cohorts[c].Subs, p.req.Topic, v)
 		}

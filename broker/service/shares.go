@@ -2,6 +2,7 @@ package service
 
 import (
 	"hash/crc32"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,7 +35,9 @@ type sharedQueue struct {
 	term    uint64
 	version *group.Cohorts
 	cohorts []*group.Cohort // those of version that pull the topic
-	ended   bool            // it is no longer in shares.all
+	// pulledWith holds, by Cohort.Key, the filter of the latest pull that had its own. It can differ from that in the heartbeats.
+	pulledWith map[string]*core.Filter
+	ended      bool // it is no longer in shares.all
 }
 
 // shared returns the locked state of a queue that is shared, or has to be from now on. Otherwise it returns nil.
@@ -100,19 +103,23 @@ func (s *Offsets) refresh(q *sharedQueue) bool {
 		return false
 	}
 	now := time.Now().UnixMilli()
-	if isMoved := stored.Client != offset.Shared; q.Queue == nil || isMoved { // by a reset, for example
-		mayInherit := q.Queue == nil && isMoved && !offset.IsReset(stored.Client)
+	switch isMoved := stored.Client != offset.Shared; {
+	case q.Queue == nil:
+		mayInherit := isMoved && !offset.IsReset(stored.Client)
 		seat := crc32.ChecksumIEEE([]byte(s.store.Opts.Broker+"/"+q.key.Topic))>>8 + uint32(q.key.QueueID)
-		q.Queue, q.queue, q.version = share.New(stored.Offset, int(seat), !mayInherit), at, nil
+		q.Queue = share.New(stored.Offset, int(seat), !mayInherit)
 		if last, ok := s.store.LastPulls.Get(q.key); ok && mayInherit && last.Term == q.term {
 			q.Inherit(last.Client, max(last.Offset, last.Next), now)
 		}
+	case isMoved:
+		q.Queue, q.version = q.Reset(stored.Offset), nil
 	}
+	q.queue = at
 	if stored.Client != offset.Shared && !s.ResetPending(q.key.Group, q.key.Topic, q.key.QueueID) {
 		s.store.Shard.RetagOffset(q.key, stored.Client, offset.Shared)
 	}
 	if version := s.store.Membership().Cohorts(q.key.Group); version != q.version {
-		q.version, q.cohorts = version, version.Readers(q.key.Topic, true)
+		q.version, q.cohorts, q.pulledWith = version, version.Readers(q.key.Topic, true), map[string]*core.Filter{}
 		ids := make([][]string, len(q.cohorts))
 		for i, c := range q.cohorts {
 			ids[i] = c.IDs
@@ -148,19 +155,38 @@ func (s *Offsets) storeLow(q *sharedQueue) {
 		AtMicros: now.UnixMicro()})
 }
 
+// settleFor ends the sharing of q if no cohort is left, and c consumes in another way: it broadcasts, chooses its own queues or uses
+// gRPC. It reports whether it did.
+func (s *Offsets) settleFor(q *sharedQueue, c *core.Client) bool {
+	if len(q.cohorts) > 0 {
+		return false
+	}
+	g, _ := s.store.Membership().Group(q.key.Group)
+	id := c.Identity().ClientID
+	if c.Protocol != "grpc" && !slices.Contains(g.ClientIDs(), id) {
+		return false
+	}
+	s.settle(q, id)
+	return true
+}
+
 // commitShared passes a commit to its queue's shared state, and reports whether there is one. The commit of a tool moves a group
 // without consumers as usual.
-func (s *Offsets) commitShared(o *entry.Offset, awaited bool) bool {
+func (s *Offsets) commitShared(c *core.Client, o *entry.Offset, awaited bool) (isShared bool, err *core.Error) {
 	q := s.shared(keyOf(o))
 	if q == nil {
-		return false
+		return false, nil
 	}
 	defer s.unlock(q)
-	if awaited && o.Client == "" && len(q.cohorts) == 0 {
-		return false
+	switch {
+	case awaited && o.Client == "" && len(q.cohorts) == 0, c != nil && s.settleFor(q, c):
+		return false, nil
+	case !q.Has(o.Client):
+		err = core.Reject(core.CodeInvalidParameter, "the consumers of group [%s] share %s queue %d, because they subscribe differently; "+
+			"use contrail group reset-offset to move the group", o.Group, o.Topic, o.QueueID)
 	}
 	q.Commit(o.Client, o.Offset)
-	return true
+	return true, err
 }
 
 // tellShared records that a client has queried its offset.

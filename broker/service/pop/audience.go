@@ -23,6 +23,7 @@ const (
 type sibling struct {
 	*group.Cohort
 	poppedAt int64 // Unix ms
+	seenAt   int64 // when a pop last found that it has members
 	leftAt   int64 // 0 while it has members
 }
 
@@ -50,13 +51,22 @@ func (p *popOp) findSiblings() {
 	}
 	cohorts := members.Cohorts(p.req.Group)
 	own := cohorts.Of(p.identity.ClientID)
+	if own == nil { // it has not sent a heartbeat yet, so any cohort may be a sibling
+		p.siblings = slices.Collect(maps.Values(known))
+		for i := range cohorts.All {
+			if c := &cohorts.All[i]; known[c.Key].Cohort == nil {
+				p.siblings = append(p.siblings, sibling{Cohort: c, poppedAt: now})
+			}
+		}
+		return
+	}
 	if known == nil {
 		known = map[string]sibling{}
 	}
 	// A remoting consumer that pops for this topic registers like one that pulls, and so do its siblings.
-	updateSiblings(known, cohorts.Readers(p.req.Topic, own != nil && own.Pulls), own, now)
+	updateSiblings(known, cohorts.Readers(p.req.Topic, own.Pulls), own, now)
 	for _, s := range known {
-		if own == nil || s.Key != own.Key {
+		if s.Key != own.Key {
 			p.siblings = append(p.siblings, s)
 		}
 	}
@@ -72,7 +82,7 @@ func (p *popOp) findSiblings() {
 func updateSiblings(known map[string]sibling, live []*group.Cohort, own *group.Cohort, now int64) {
 	for key, s := range known {
 		if s.leftAt == 0 && !slices.ContainsFunc(live, func(c *group.Cohort) bool { return c.Key == key }) {
-			s.leftAt = now
+			s.leftAt = min(now, s.seenAt+share.KeepMillis) // the whole group may have been away since
 			known[key] = s
 		}
 	}
@@ -82,7 +92,7 @@ func updateSiblings(known map[string]sibling, live []*group.Cohort, own *group.C
 		if !wasKnown || c == own {
 			s.poppedAt = now
 		}
-		known[c.Key] = sibling{Cohort: c, poppedAt: s.poppedAt}
+		known[c.Key] = sibling{Cohort: c, poppedAt: s.poppedAt, seenAt: now}
 	}
 }
 
@@ -108,7 +118,9 @@ func (p *popOp) claimOn(v message.View, isRetry bool) (c claim, subscribers []st
 		}
 		switch {
 		case s.leftAt != 0 && p.millis-s.leftAt >= share.KeepMillis:
-			c = max(c, orphaned)
+			if g, _ := p.s.store.Catalog.Group(p.req.Group); g.RetryQueues > 0 { // otherwise it has no dead letters either
+				c = max(c, orphaned)
+			}
 		case s.leftAt != 0:
 			c = max(c, absent)
 		case p.millis-s.poppedAt > absentMillis:

@@ -88,7 +88,7 @@ func (p *popOp) leave(t *queuePlan, k kept) {
 	switch {
 	case p.wait.wakeAnyOf(k.subscribers, t.lease.QueueID, t.retry()):
 	case k.claim == orphaned:
-		p.s.buryOrphan(p.req, t.key(), k.position)
+		p.s.buryOrphan(p.req, t.key(), k.offsets[0], k.position)
 	case k.claim == absent && !t.lease.Order && t.kind != kindPullRetry:
 		p.setAside(t, k.offsets)
 	}
@@ -133,10 +133,10 @@ func (p *popOp) setAside(t *queuePlan, offsets []int64) {
 }
 
 // buryOrphan dead-letters a message whose last subscriber has left. Pops then skip it, and a repetition has no effect.
-func (s *Service) buryOrphan(req *Request, k delivery.Key, position int64) {
+func (s *Service) buryOrphan(req *Request, k delivery.Key, offset, position int64) {
 	c := core.NewClient(req.Client.Addr, req.Client.Protocol)
 	go s.deps.DeadLetter(c, DeadLetterRequest{Group: k.Group, Position: position, Reason: message.DeadUnsubscribed}, func(err *core.Error) {
-		if err == nil {
+		if err == nil && s.store.Deliveries.IsSentBack(k, offset) {
 			s.Wake(k.Group, k.Topic)
 		}
 	})

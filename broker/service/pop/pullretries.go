@@ -65,14 +65,14 @@ func (p *popOp) takePullRetries(t *queuePlan, n int) error {
 				p.blocked(t.key(), inspect.OtherTopicsRetry)
 				return nil
 			}
-			t.lease.Next++ // its topic was deleted
+			t.skip() // its topic was deleted
 			continue
 		}
 		if p.leavesOne(t, t.lease.Next) {
 			return nil
 		}
 		if p.s.store.Deliveries.IsSentBack(t.key(), t.lease.Next) {
-			t.lease.Next++
+			t.skip()
 			continue
 		}
 		got, err := p.takeOne(t, t.lease.Next)

@@ -78,6 +78,12 @@ func (t *queuePlan) empty() bool {
 	return len(t.lease.Offsets) == 0 && t.filtered == 0 && (t.pick == nil || !t.pick.Trims)
 }
 
+// skip leaves the next message out.
+func (t *queuePlan) skip() {
+	t.filtered, t.skipped = t.filtered+1, append(t.skipped, t.lease.Next)
+	t.lease.Next++
+}
+
 func (t *queuePlan) retry() bool { return t.kind != kindNormal }
 
 func (t *queuePlan) key() delivery.Key {

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"maps"
 	"math"
 	"slices"
 )
@@ -27,10 +28,11 @@ type Queue struct {
 	burying  set
 	buried   int // size of burying
 
-	cohorts [][]string // the sorted client IDs of each
-	seat    int        // selects the cohort that gets the messages that several want
-	readers []*reader
-	told    map[string]int64 // the offset that each client last got for a query
+	cohorts  [][]string // the sorted client IDs of each
+	seat     int        // selects the cohort that gets the messages that several want
+	readers  []*reader
+	told     map[string]int64 // the offset that each client last got for a query
+	outdated map[string]bool  // the clients that held messages when the group's offset was reset
 
 	// resumed is set if the queue was already shared under an earlier leader, so that the clients' positions say nothing.
 	resumed    bool
@@ -46,6 +48,7 @@ type reader struct {
 	due         int64 // it has examined the open messages before this offset
 	pulled      int64 // the offset of its latest pull
 	position    int64 // where it continues after the latest response
+	skipsTo     int64 // the offset to which its application has sought
 	seen        int64 // time of its latest pull
 	deliveredAt int64
 	idle        bool
@@ -56,6 +59,22 @@ type reader struct {
 func New(low int64, seat int, resumed bool) *Queue {
 	return &Queue{low: low, seat: seat, resumed: resumed, told: map[string]int64{}}
 }
+
+// Reset returns the state after something else has moved the group's offset.
+func (q *Queue) Reset(low int64) *Queue {
+	next := New(low, q.seat, true)
+	next.outdated = map[string]bool{}
+	maps.Copy(next.outdated, q.outdated)
+	for _, r := range q.readers {
+		if !r.held.isEmpty() {
+			next.outdated[r.client] = true
+		}
+	}
+	return next
+}
+
+// Has reports whether a client is in one of the cohorts.
+func (q *Queue) Has(client string) bool { return q.cohortOf(client) >= 0 }
 
 // Inherit records that a client has pulled up to position before the queue was shared.
 func (q *Queue) Inherit(client string, position, now int64) {

@@ -9,7 +9,7 @@ type Pull struct {
 	Now     int64
 	Waited  bool // an earlier attempt has found nothing
 	Ordered bool // a message may be handed out only when all earlier ones are finished or held by the same reader
-	// Seeks is set for a consumer whose application can choose the offset. One that the broker has not given it then moves the group.
+	// Seeks is set for a consumer whose application can choose the offset. One that the broker has not given it is then respected.
 	Seeks bool
 }
 
@@ -20,7 +20,7 @@ type Action uint8
 const (
 	Deliver Action = iota
 	Filter         // no member wants it
-	Pass           // it is another reader's
+	Pass           // it is another reader's, or the client has skipped it
 	Bury           // its last subscriber has left, so it becomes a dead letter; call Queue.Buried afterward
 	Stop           // the pull must wait here
 	Move           // the client must move back to the offset that End returns; it would ignore an earlier message in its commits
@@ -35,23 +35,24 @@ type Turn struct {
 	moves  bool
 }
 
-// Begin starts a turn. It returns nil if the client is in no cohort, or has been replaced by another member while its pull waited.
+// Begin starts a turn. It returns nil if the client is in no cohort, or if a later pull has replaced this one while it waited.
 func (q *Queue) Begin(p Pull) *Turn {
 	t := &Turn{Pull: p, Cohort: q.cohortOf(p.Client), q: q, r: q.reader(p.Client)}
 	isSibling := func(r *reader) bool { return r != t.r && q.cohortOf(r.client) == t.Cohort }
-	if t.Cohort < 0 || p.Waited && t.r == nil && slices.ContainsFunc(q.readers, isSibling) {
+	isAbandoned := p.Waited && (t.r == nil && slices.ContainsFunc(q.readers, isSibling) || t.r != nil && p.Offset != t.r.pulled)
+	if t.Cohort < 0 || isAbandoned {
 		return nil
 	}
-	if !p.Waited && t.hasSought() {
-		*q = Queue{low: p.Offset, cohorts: q.cohorts, seat: q.seat, told: q.told, burying: q.burying, buried: q.buried, resumed: true}
-		t.r = nil
-	}
+	hasSought := !p.Waited && t.hasSought()
 	if !p.Waited {
 		q.dismiss(isSibling)
 	}
 	if t.r == nil {
 		t.r = &reader{client: p.Client, due: q.low}
 		q.readers = append(q.readers, t.r)
+	}
+	if hasSought {
+		t.seek()
 	}
 	q.release(t.r, p.Offset) // the response was lost, or the client has started over
 	t.r.pulled, t.r.position, t.r.seen, t.r.idle = p.Offset, p.Offset, p.Now, false
@@ -67,6 +68,24 @@ func (t *Turn) hasSought() bool {
 		return !t.q.resumed && t.Offset < t.q.low
 	}
 	return t.Offset != t.r.position && t.Offset != t.r.pulled
+}
+
+// seek makes the client skip its own messages before its offset, and opens the finished ones from there on for the whole group.
+func (t *Turn) seek() {
+	q := t.q
+	t.r.skipsTo = t.Offset
+	if t.Offset < max(t.r.position, q.low) {
+		q.finished.take(t.Offset, all, func(int64) {})
+		q.low = min(q.low, t.Offset)
+		q.reopen(t.Offset)
+	}
+}
+
+// MovesAtOnce reports whether the client still has messages from before a reset. The turn must then end without a call of Decide.
+func (t *Turn) MovesAtOnce() bool {
+	t.moves = t.q.outdated[t.Client]
+	delete(t.q.outdated, t.Client)
+	return t.moves
 }
 
 // From returns the first offset to pass to Decide.
@@ -93,15 +112,24 @@ func (t *Turn) decide(at int64, wants func(cohort int) bool) Action {
 	if t.Ordered {
 		leave = Stop
 	}
+	holder := slices.IndexFunc(q.readers, func(r *reader) bool { return r.held.has(at) })
 	switch {
 	case q.finished.has(at) || t.r.held.has(at):
 		return Pass
-	case q.burying.has(at) || slices.ContainsFunc(q.readers, func(r *reader) bool { return r.held.has(at) }):
+	case q.burying.has(at):
+		return leave
+	case holder >= 0:
+		if c := q.cohortOf(q.readers[holder].client); c >= 0 && wants(c) { // Inherit could not tell
+			q.kept.add(at)
+		}
 		return leave
 	case at-q.low >= MaxSpan:
 		return Stop
 	}
-	wanted, wasKept := wants(t.Cohort), q.kept.has(at)
+	wanted, wasKept, isSkipped := wants(t.Cohort), q.kept.has(at), false
+	if wanted && at < t.r.skipsTo {
+		wanted, isSkipped = false, true
+	}
 	for c := 0; c < len(q.cohorts) && !wanted; c++ {
 		if c != t.Cohort && wants(c) {
 			q.kept.add(at)
@@ -112,6 +140,9 @@ func (t *Turn) decide(at int64, wants func(cohort int) bool) Action {
 	case wanted:
 		q.kept.add(at)
 		return t.claim(at, wasKept, wants, leave)
+	case isSkipped:
+		q.finished.add(at)
+		return Pass
 	case !wasKept:
 		q.finished.add(at)
 		return Filter
