@@ -75,7 +75,7 @@ func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
 		}
 		return
 	}
-	if offset.IsReset(o.Client) || o.IsInitial() || o.Client == offset.Shared {
+	if offset.IsReset(o.Client) || o.IsInitial() || o.Client == entry.Shared {
 		o.Client = "client " + o.Client
 	}
 	if o.AtMicros == 0 {

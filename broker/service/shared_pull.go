@@ -8,8 +8,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/broker/service/pop"
 	"github.com/contrailmq/contrail/broker/service/share"
+	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
 // An ordered consumer reports its progress only with its next pull, for which another cohort may be waiting. Its pulls therefore
@@ -59,13 +59,13 @@ func (s *Service) mustAwaitLeader(p *pull) bool {
 	}
 	stored, _ := s.store.Offsets.Applied(p.key())
 	members := s.store.Membership()
-	return stored.Client == offset.Shared || members.IsSplit(p.req.Group) && len(members.Cohorts(p.req.Group).Readers(p.req.Topic, true)) > 1
+	return stored.Client == entry.Shared || members.IsSplit(p.req.Group) && len(members.Cohorts(p.req.Group).Readers(p.req.Topic, true)) > 1
 }
 
 // tryShared is the part of try that reads, for a shared queue. It unlocks q.
 func (s *Service) tryShared(p *pull, q *sharedQueue, r *PullResult) *PullResult {
 	defer s.Offsets.unlock(q)
-	if stored, _ := s.store.Offsets.Applied(p.key()); stored.Client != offset.Shared { // a new leader would trust the clients
+	if stored, _ := s.store.Offsets.Applied(p.key()); stored.Client != entry.Shared { // a new leader would trust the clients
 		p.gated = true
 		return s.noMessagesAt(p, r, p.req.Offset)
 	}
@@ -133,7 +133,7 @@ func (s *Service) limitWait(p *pull, turn *share.Turn) {
 // settle ends the sharing of q, whose last reader is client.
 func (s *Offsets) settle(q *sharedQueue, client string) {
 	s.storeLow(q)
-	s.store.Shard.RetagOffset(q.key, offset.Shared, client)
+	s.store.Shard.RetagOffset(q.key, entry.Shared, client)
 	s.endShare(q)
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 // This file keeps the state of the queues that several cohorts of a group pull (ADR 48). Only the group's offset is in the log, with
-// the client offset.Shared. From that a new leader knows that it cannot trust the clients' positions and commits.
+// the client entry.Shared. From that a new leader knows that it cannot trust the clients' positions and commits.
 
 // shares holds the leader's shared queues. The zero value is ready to use.
 type shares struct {
@@ -103,7 +103,7 @@ func (s *Offsets) refresh(q *sharedQueue) bool {
 		return false
 	}
 	now := time.Now().UnixMilli()
-	switch isMoved := stored.Client != offset.Shared; {
+	switch isMoved := stored.Client != entry.Shared; {
 	case q.Queue == nil:
 		mayInherit := isMoved && !offset.IsReset(stored.Client)
 		seat := crc32.ChecksumIEEE([]byte(s.store.Opts.Broker+"/"+q.key.Topic))>>8 + uint32(q.key.QueueID)
@@ -115,8 +115,8 @@ func (s *Offsets) refresh(q *sharedQueue) bool {
 		q.Queue, q.version = q.Reset(stored.Offset), nil
 	}
 	q.queue = at
-	if stored.Client != offset.Shared && !s.ResetPending(q.key.Group, q.key.Topic, q.key.QueueID) {
-		s.store.Shard.RetagOffset(q.key, stored.Client, offset.Shared)
+	if stored.Client != entry.Shared && !s.ResetPending(q.key.Group, q.key.Topic, q.key.QueueID) {
+		s.store.Shard.RetagOffset(q.key, stored.Client, entry.Shared)
 	}
 	if version := s.store.Membership().Cohorts(q.key.Group); version != q.version {
 		q.version, q.cohorts, q.pulledWith = version, version.Readers(q.key.Topic, true), map[string]*core.Filter{}
@@ -146,12 +146,12 @@ func (s *Offsets) storeLow(q *sharedQueue) {
 	k := q.key
 	stored, _ := s.store.Offsets.Get(k)
 	isLeaders := !q.ended && s.store.Leads() && s.store.Shard.Term() == q.term
-	if !isLeaders || stored.Client != offset.Shared || stored.Offset == q.Low() || s.ResetPending(k.Group, k.Topic, k.QueueID) {
+	if !isLeaders || stored.Client != entry.Shared || stored.Offset == q.Low() || s.ResetPending(k.Group, k.Topic, k.QueueID) {
 		return
 	}
 	now := time.Now()
 	s.store.Out.RecordAck(k.Group, now.UnixMilli())
-	s.store.Shard.NoteOffset(&entry.Offset{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Offset: q.Low(), Client: offset.Shared,
+	s.store.Shard.NoteOffset(&entry.Offset{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Offset: q.Low(), Client: entry.Shared,
 		AtMicros: now.UnixMicro()})
 }
 

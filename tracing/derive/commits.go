@@ -2,7 +2,6 @@ package derive
 
 import (
 	"github.com/contrailmq/contrail/broker/state/entry"
-	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
@@ -12,7 +11,7 @@ func (d *Deriver) committed(o *entry.Offset) error {
 	if o.IsInitial() {
 		return d.startOffset(o)
 	}
-	if o.Client == offset.Shared { // each message was finished by whichever client received it last
+	if o.Client == entry.Shared { // each message was finished by whichever client received it last
 		anonymous := *o
 		anonymous.Client = ""
 		o = &anonymous

@@ -63,7 +63,7 @@ func TestListDeadLetters(t *testing.T) {
 	wantProblem(t, c.get(t, "/api/v1/dead-letters/none"), 404, "none")
 	wantProblem(t, c.get(t, "/api/v1/dead-letters/billing?state=odd"), 400, "odd", "open, resent")
 	wantProblem(t, c.get(t, "/api/v1/dead-letters/billing?reason=odd"), 400, "odd",
-		"failed, timeout, given-up, unblocked, unknown")
+		"failed, timeout, given-up, unblocked, unsubscribed, unknown")
 	wantProblem(t, c.get(t, "/api/v1/dead-letters/billing?before=x"), 400, "before", "x")
 	wantProblem(t, newConsole(t, nil).get(t, "/api/v1/dead-letters/billing"), 503, "not connected to a broker")
 }

@@ -332,8 +332,8 @@ func TestMembershipNotifications(t *testing.T) {
 		t.Errorf("notified %v before the end of the heartbeat round", early)
 	}
 	ids := first.ok(wire.ConsumerList, "", "consumerGroup", "g").Body
-	if string(ids) != `{"consumerIdList":["one","two"]}` {
-		t.Fatalf("members %s", ids)
+	if all := b.server.clients.ConsumerIDs("g"); string(ids) != `{"consumerIdList":["one"]}` || len(all) != 2 { // their subscriptions differ
+		t.Fatalf("members %s of %q", ids, all)
 	}
 	first.ok(wire.Unregister, "", "clientID", "one", "consumerGroup", "g")
 	expect(t, conn, 0, 1)

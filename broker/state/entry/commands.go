@@ -56,6 +56,10 @@ type Offset struct {
 	AtMicros     int64  // time the broker received the commit, in Unix microseconds
 }
 
+// Shared is the Client of an offset in a queue that consumers with different subscriptions pull. It is the first message that any
+// of them has yet to finish, and so no client's own offset. The value is stored in the log and must not change.
+const Shared = "several consumers"
+
 // initializedBy is the Client prefix of a commit that only sets a group's starting offset. The group did not consume
 // the earlier messages. The prefix is stored in the log and must not change.
 const initializedBy = "begun by "
