@@ -36,20 +36,10 @@ func TestWhyAMessageWasNotConsumed(t *testing.T) {
 		s.begin("consume", "topic=orders", "group=split", "tags=shipped", "instance=split-2")
 		s.explained("split", "2 consumers")
 		sent := s.done("produce", "topic=orders", "tag=paid", "count=20", "key=split")
-		lost := 0
 		for _, id := range sent {
-			// A long poll that split-1 began before it lost a queue can still receive a message of that queue.
-			said := s.explained(id, "split: consumed by", "split: lost because the group's subscriptions differ",
-				"split: unknown: it was delivered to")
-			if regexp.MustCompile(`consumed by \S*split-2`).MatchString(said) {
+			if said := s.explained(id, "split: consumed"); regexp.MustCompile(`consumed by \S*split-2`).MatchString(said) {
 				s.t.Errorf("a consumer whose tags exclude the message is said to have consumed it:\n%s", said)
 			}
-			if strings.Contains(said, "split: lost because") || strings.Contains(said, "have different subscriptions") {
-				lost++
-			}
-		}
-		if lost == 0 {
-			s.t.Error("no message is reported as lost because of different subscriptions")
 		}
 	})
 }

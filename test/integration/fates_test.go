@@ -123,13 +123,14 @@ func rewound(b *books) {
 	b.check(map[string]string{"twice": "repeated reset"})
 }
 
-// mistypedRollout replaces a Java consumer that has prefetched a message by one whose tag matches nothing.
+// mistypedRollout replaces a Java consumer that has prefetched a message by one with a mistyped tag.
 func mistypedRollout(b *books) {
 	b.send("PAID", "hold", "prefetched")
 	old := b.start("push", "PAID", "holding")
 	b.awaitStarted("hold")
 	replacement := b.start("go", "PAYED", "")
 	b.awaitMembers(2)
+	b.awaitDone(1, b.send("PAYED", "joined")...)
 	old.Kill()
 	b.awaitMembers(1)
 	b.send("PAID", "afterwards")
@@ -137,7 +138,7 @@ func mistypedRollout(b *books) {
 	b.awaitDone(1, "matching")
 	b.drain()
 	replacement.Stop()
-	b.check(map[string]string{"prefetched": "unknown delivered-then-filtered", "afterwards": "filtered filtered",
+	b.check(map[string]string{"prefetched": "dead dead", "afterwards": "filtered filtered",
 		"matching": "once first-attempt"})
 }
 
@@ -149,8 +150,7 @@ func mixedTags(b *books) {
 	b.awaitMembers(1)
 	newer := b.start("go", "b", "")
 	b.awaitMembers(2)
-	b.send("a", "both-a0", "both-a1")
-	b.send("b", "both-b0", "both-b1")
+	b.awaitDone(1, slices.Concat(b.send("a", "both-a0", "both-a1"), b.send("b", "both-b0", "both-b1"))...)
 	b.awaitRead("a")
 	newer.Stop()
 	b.awaitMembers(1)
@@ -425,7 +425,7 @@ func trueRow(f *fate, started, done int) bool {
 		return done == 1
 	case f.Row == "repeated":
 		return done > 1
-	case f.Row == "unknown":
+	case f.Row == "unknown", f.Row == "dead": // a dead letter may have been delivered
 		return true
 	case f.Row == "pending":
 		return f.Reason != "waiting" || started == 0
@@ -440,7 +440,7 @@ func trueVerdict(state, client string, started, done []string) bool {
 		return slices.ContainsFunc(done, func(pid string) bool {
 			return client == "" || regexp.MustCompile(`@`+pid+`\b`).MatchString(client)
 		})
-	case "filtered", "skipped", "expired", "dead":
+	case "filtered", "skipped", "expired":
 		return len(started) == 0
 	}
 	return true

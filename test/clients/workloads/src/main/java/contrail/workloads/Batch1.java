@@ -160,7 +160,7 @@ final class Batch1 extends Batch {
             }).push(QUICK)));
         });
         // apache/rocketmq#2954
-        incident("borrowed-group", "Another service joins the group with another tag, and messages are lost.", s -> {
+        incident("borrowed-group", "Another service joins the group with another tag.", s -> {
             s.group("loyalty").on(s.topic("purchases", 4), "BOUGHT").push(QUICK);
             s.producer("purchases").every(2, m -> m.tag(chance(.7) ? "BOUGHT" : "RETURNED").send());
             s.then(() -> s.group("loyalty").on("purchases", "RETURNED").push(QUICK));
