@@ -176,8 +176,10 @@ last-release: ## build the program of the last release from the git history, for
 	@$(TOOLENV) GO=$(GO) test/scripts/released.sh last
 
 # These tests spend much of their time waiting for clients and elections, so two packages run at once.
+# The upgrade runs alone: it allows no send to time out, and other clusters on the same two cores can stall its nodes for seconds.
 integration: library last-release ## official clients, failover, crashes, race-built nodes, an upgrade, data of the releases
-	$(GOTEST) -timeout 90m -count=1 -tags integration -p 2 ./test/integration ./test/standby ./test/upgrade ./test/handlers ./test/dev
+	$(GOTEST) -timeout 90m -count=1 -tags integration -p 2 ./test/integration ./test/standby ./test/handlers ./test/dev
+	$(GOTEST) -timeout 30m -count=1 -tags integration ./test/upgrade
 
 incidents: library ## incidents staged with official clients, and their diagnosis
 	$(GOTEST) -count=1 -tags integration ./test/incidents
