@@ -64,6 +64,10 @@ func (w *world) faults() []func(*member) {
 			w.transfer, w.transfer, w.transfer, w.transfer, w.isolate, w.pause, w.lossy, w.slowNet, w.lull, w.lull, w.lull,
 			w.wrongClock, w.damageFile}
 	case FocusUnfinished:
+		if hasSpace := w.conf.Seed%3 == 0; hasSpace { // a full disk would excuse the deletion of any lite backlog
+			return []func(*member){w.kill, w.powerLoss, w.killAll, w.longAbsent, w.crashInside, w.crashAtInstall, w.writeError,
+				w.transfer, w.transfer, w.transfer, w.isolate, w.pause, w.lull, w.lull, w.lull, w.wrongClock, w.clockStep, w.damageFile}
+		}
 		return []func(*member){w.kill, w.powerLoss, w.killAll, w.longAbsent, w.crashInside, w.crashAtInstall, w.writeError,
 			w.fullDisk, w.fullDisk, w.allFull, w.transfer, w.transfer, w.transfer, w.isolate, w.pause, w.lull, w.lull, w.lull,
 			w.wrongClock, w.wrongClock, w.clockStep, w.damageFile}

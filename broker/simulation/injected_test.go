@@ -92,7 +92,7 @@ var injections = []injection{
 	{"unfinished work deleted with the other messages", 5, focused(FocusUnfinished, bug(inject.DropUnfinished))},
 	{"unfinished work deleted with its segment", 5, focused(FocusUnfinished, bug(inject.DropLongLived))},
 	{"unfinished work released by the leader's clock", 30, focused(FocusUnfinished, bug(inject.LeaderDecidesAlone))},
-	{"the backlog of lite topics deleted with the other messages", 5, focused(FocusUnfinished, bug(inject.DropLiteBacklog))},
+	{"the backlog of lite topics deleted with the other messages", 10, focused(FocusUnfinished, bug(inject.DropLiteBacklog))},
 	{"a new group starts at the end", 5, focused(FocusUnfinished, bug(inject.StartAtEnd))},
 	{"a check counts although no producer receives it", 30, focused(FocusTxns, bug(inject.CountMissedCheck))},
 	{"a discarded transaction is reopened twice", 30, focused(FocusTxns, bugFor(inject.DropCommands, entry.KindSetting))},
