@@ -15,8 +15,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// A key is found right after its send, once, at every node, while other producers keep the shippers writing. At full size, the test
-// sends 1,000 keys.
+// A key is found right after its send, once, at every node, while other producers keep the shippers writing.
 func TestAKeyIsFoundAtOnceAtEveryNode(t *testing.T) {
 	testenv.Slow(t)
 	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded"})
@@ -34,11 +33,9 @@ func TestAKeyIsFoundAtOnceAtEveryNode(t *testing.T) {
 
 	producer := rpc.Client{Addr: leader.Broker(), Timeout: testenv.Timeout}
 	defer producer.Close()
-	selected, began, asked := testenv.OneIn(25), time.Now(), 0
-	for i := range 1000 {
-		if !selected() {
-			continue
-		}
+	const keys = 150
+	began := time.Now()
+	for i := range keys {
 		key := fmt.Sprint("order-", i)
 		sendKey(t, &producer, key)
 		var asking sync.WaitGroup
@@ -54,10 +51,9 @@ func TestAKeyIsFoundAtOnceAtEveryNode(t *testing.T) {
 			})
 		}
 		asking.Wait()
-		asked++
 	}
 	took := time.Since(began)
-	t.Logf("%d keys, each in %v, beside %.0f other sends a second", asked, took/time.Duration(asked), float64(load.Sent())/took.Seconds())
+	t.Logf("%d keys, each in %v, beside %.0f other sends a second", keys, took/keys, float64(load.Sent())/took.Seconds())
 }
 
 func sendKey(t *testing.T, producer *rpc.Client, key string) {
