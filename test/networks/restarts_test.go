@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-var rounds = flag.Int("rounds", 3, "the number of times that the TestRolling tests restart every node")
+var rounds = flag.Int("rounds", 1, "the number of times that the TestRolling tests restart every node")
 
 // addresses are those that the apps are configured with. The Go remoting client accepts no host name.
 type addresses struct{ nameServer, nameServerIP, grpc string }

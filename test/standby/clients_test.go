@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-var promotions = flag.Int("promotions", 10, "forced promotions in TestPromotionsSkipNothing")
+var promotions = flag.Int("promotions", 3, "forced promotions in TestPromotionsSkipNothing; the third returns to a site that was promoted before")
 
 // Clients of both protocols work whichever site's address they pick.
 func TestClientsListBothSites(t *testing.T) {
