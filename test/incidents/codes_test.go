@@ -123,7 +123,9 @@ func (w *watcher) look(p *harness.Process) {
 		if f.Code == findings.ApplicationDown {
 			group = slices.Min(f.Groups)
 		}
-		w.found[group+topic] = append(w.found[group+topic], f)
+		for _, name := range append(alsoSurged(f), group+topic) {
+			w.found[name] = append(w.found[name], f)
+		}
 		episode := fmt.Sprint(f.ID, " ", f.DetectedMicros)
 		total, _ := strconv.ParseInt(f.Values["episodeTotal"], 10, 64)
 		if total < w.totals[episode] {
@@ -150,6 +152,14 @@ func (w *watcher) look(p *harness.Process) {
 			w.t.Fatal("a deletion that is under way is announced as a coming one")
 		}
 	}
+}
+
+// alsoSurged returns the other topics and groups that a warning about a rise in traffic stands for.
+func alsoSurged(f findings.Finding) []string {
+	if f.Code != findings.TrafficSurged || f.Values["others"] == "" {
+		return nil
+	}
+	return strings.Split(f.Values["others"], ", ")
 }
 
 func (w *watcher) has(name, code, cause string) bool {

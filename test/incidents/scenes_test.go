@@ -56,6 +56,7 @@ var scenes = []scene{
 		s.every(time.Second, func(p *sender) { p.send("blocked.0") })
 	}},
 	{name: "dead", code: "dead-lettered", parts: []string{"fail=key retries=1", "every=1000"}},
+	{name: "healed", code: "retries-waiting", parts: []string{"fail=key level=10 then.fail=nothing", "every=500"}},
 	{name: "wrong-tag", code: "filtered-out", parts: []string{"tags=paid", "every=500 tag=PAID"}},
 	{name: "skipped", code: "messages-skipped", cause: "change-offsets-reset", notifiesWithin: 30 * time.Second, start: (*set).readOnce,
 		then: func(s *set) {

@@ -150,10 +150,14 @@ func (p role) forwarder() func(m *primitive.MessageExt) {
 	}
 }
 
-// failed returns the handler's result for a message that it could not process. An orderly consumer suspends the queue.
-func (p role) failed() consumer.ConsumeResult {
+// failed returns the handler's result for a message that it could not process. An orderly consumer suspends the queue. Any other
+// asks for a retry after the delay level "level", or by default after the broker's delay.
+func (p role) failed(ctx context.Context) consumer.ConsumeResult {
 	if p["orderly"] != "" {
 		return consumer.SuspendCurrentQueueAMoment
+	}
+	if call, ok := primitive.GetConcurrentlyCtx(ctx); ok {
+		call.DelayLevelWhenNextConsume = p.number("level", 0)
 	}
 	return consumer.ConsumeRetryLater
 }
@@ -176,14 +180,14 @@ func (p role) consume() {
 	got := make(chan struct{}, 1)
 	var blocked atomic.Bool
 	must(c.Subscribe(p["topic"], consumer.MessageSelector{Type: consumer.TAG, Expression: p.text("tags", "*")},
-		func(_ context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+		func(ctx context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			for _, m := range all {
 				time.Sleep(p.millis("takes"))
 				if p.text("blocks", "") != "" && !blocked.Swap(true) {
 					select {}
 				}
 				if fail := p.text("fail", ""); fail != "" && strings.HasPrefix(m.GetKeys(), fail) {
-					return p.failed(), nil
+					return p.failed(ctx), nil
 				}
 				send(m)
 				if p["print"] == "keys" {
