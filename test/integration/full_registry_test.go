@@ -29,8 +29,9 @@ import (
 )
 
 const (
-	manyTopics = 200_000
-	manyGroups = 45_000
+	manyTopics     = 200_000
+	manyGroups     = 45_000
+	namedByObjects = 2000 // the topics and groups to which the other objects refer
 )
 
 // An edit costs the same however much is stored. Each kind of object is added until its limit is reached. Replays and
@@ -39,14 +40,15 @@ const (
 func TestEditsInAFullRegistry(t *testing.T) {
 	f := &filler{t: t, r: rand.New(rand.NewPCG(1, 1))}
 
-	// A single node takes small requests many times faster than three do, so it adds those objects and passes on a backup.
+	// Small requests are much faster on a single node with few topics, so such a node adds the objects, and passes on a backup.
 	f.node = startWithAccessControl(t, harness.ClusterOptions{Alone: true, Extra: "  ack: page-cache\n"}).Nodes[0]
-	createTopicsAndGroups(t, f.node)
+	createTopicsAndGroups(t, f.node, 0, namedByObjects)
 	mustPost(t, f.node, "/definitions/apply", fields{"mode": "create", "topics": []fields{{"name": "orders", "queues": 1}},
 		"groups": []fields{{"name": "billing"}}})
 	awaitQuietLog(t, f.node)
 	f.urgentEdits("almost empty")
 	rejected := f.fill(f.objects())
+	createTopicsAndGroups(t, f.node, namedByObjects, manyTopics)
 	backup := filepath.Join(t.TempDir(), "backup")
 	f.node.Contrail("backup", backup)
 	f.node.Kill()
@@ -284,8 +286,8 @@ func startWithAccessControl(t *testing.T, o harness.ClusterOptions) *harness.Clu
 	return c
 }
 
-// createTopicsAndGroups divides them among the node's broker groups.
-func createTopicsAndGroups(t *testing.T, node *harness.Node) {
+// createTopicsAndGroups creates those with the numbers in a range, and divides them among the node's broker groups.
+func createTopicsAndGroups(t *testing.T, node *harness.Node, from, to int) {
 	const connections = 9
 	var creating sync.WaitGroup
 	for first := range connections {
@@ -297,7 +299,7 @@ func createTopicsAndGroups(t *testing.T, node *harness.Node) {
 					t.Errorf("%v %s: %v %+v", fields, body, err, f)
 				}
 			}
-			for i := first; i < manyTopics && !t.Failed(); i += connections {
+			for i := from + first; i < to && !t.Failed(); i += connections {
 				do(wire.UpdateTopic, []rpc.Field{{Name: "topic", Value: fmt.Sprint("topic-", i)},
 					{Name: "readQueueNums", Value: "1"}, {Name: "writeQueueNums", Value: "1"}}, nil)
 				if i < manyGroups {
