@@ -562,14 +562,10 @@ func (r *Registry) Group(name string) (inspect.Group, bool) {
 		out.Awaited = len(old.ids)
 	}
 	out.Members = slices.Grow(out.Members, len(g.members))
-	var others []inspect.Subscription
 	for _, m := range g.members {
 		subs := slices.Clone(m.listed)
 		out.IgnoresRetries = out.IgnoresRetries && m.ignoresRetries(name)
 		out.Consistent = out.Consistent && sameSubscriptions(subs, out.Subscriptions)
-		if g.mixed {
-			others = append(others, subs...)
-		}
 		out.Members = append(out.Members, inspect.Member{
 			ClientID: m.id.ClientID, Addr: m.id.Addr, Protocol: m.id.Protocol, Language: m.id.Language,
 			Version: m.id.Version, ConnectedAt: m.connected, LastHeartbeat: m.beat, ConsumeType: m.consumeType,
@@ -581,16 +577,19 @@ func (r *Registry) Group(name string) (inspect.Group, bool) {
 		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.Addr, b.Addr))
 	})
 	if g.mixed {
-		out.Subscriptions = withOthers(out.Subscriptions, others)
+		out.Subscriptions = withOthers(out.Subscriptions, out.Members)
 	}
 	out.SharedIDs = sharedIDs(out.Members)
 	return out, true
 }
 
-// withOthers returns subs with those of others that have another filter, sorted by topic.
-func withOthers(subs, others []inspect.Subscription) []inspect.Subscription {
+// withOthers returns subs with those of the members that have another filter. They are sorted by topic, and then in the members' order.
+func withOthers(subs []inspect.Subscription, members []inspect.Member) []inspect.Subscription {
+	for i := range members {
+		subs = append(subs, members[i].Subscriptions...)
+	}
 	seen := map[inspect.Subscription]bool{}
-	all := slices.DeleteFunc(append(subs, others...), func(s inspect.Subscription) bool {
+	all := slices.DeleteFunc(subs, func(s inspect.Subscription) bool {
 		s.Version = 0
 		wasSeen := seen[s]
 		seen[s] = true

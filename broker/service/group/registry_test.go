@@ -137,6 +137,25 @@ func TestEachMemberHasItsOwnSubscription(t *testing.T) {
 	}
 }
 
+func TestDifferentSubscriptionsAreListedInOneOrder(t *testing.T) {
+	r := New()
+	for i, id := range []string{"a", "b", "c", "d", "e", "f"} {
+		c := &conn{}
+		r.Connected(1, c, Identity{})
+		beat(r, 2, c, id, "tag-"+id, int64(i+1))
+	}
+	for range 20 {
+		var got []string
+		g, _ := r.Group("g")
+		for _, s := range g.Subscriptions {
+			got = append(got, s.Expression)
+		}
+		if want := []string{"tag-f", "tag-a", "tag-b", "tag-c", "tag-d", "tag-e"}; !slices.Equal(got, want) {
+			t.Fatalf("got %q, want the group's newest and then the members' in their order", got)
+		}
+	}
+}
+
 func TestARolloutReplacesASubscriptionWithoutAVersion(t *testing.T) {
 	r, old, a, b := New(), &conn{}, &conn{}, &conn{}
 	want := func(expression string, consistent bool) {
