@@ -133,7 +133,7 @@ final class Chaos {
         c.shutdown();
     }
 
-    private interface Action<T> {
+    interface Action<T> {
         void run(T consumer) throws Exception;
     }
 
@@ -141,7 +141,7 @@ final class Chaos {
      * Creates and starts a consumer, as often as the system property "starts" allows. On a busy machine a cold JVM can miss the
      * client's 3 s timeout for its first route. The client then closes its connection, which makes the start fail.
      */
-    private static <T> T start(Callable<T> create, Action<T> start, Action<T> shutdown) throws Exception {
+    static <T> T start(Callable<T> create, Action<T> start, Action<T> shutdown) throws Exception {
         for (int attempt = 1; ; attempt++) {
             T c = create.call();
             try {

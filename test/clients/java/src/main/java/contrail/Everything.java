@@ -29,8 +29,7 @@ final class Everything implements TransactionListener {
         String address = args[0];
         String name = args[1];
         RPCHook user = new AclClientRPCHook(new SessionCredentials(args[2], args[3]));
-        DefaultMQPushConsumer any = consumer(address, user, "remoting-any", "normal", "delay", "txn");
-        any.registerMessageListener((MessageListenerConcurrently) (all, context) -> {
+        MessageListenerConcurrently inAnyOrder = (all, context) -> {
             MessageExt m = all.get(0);
             if (m.getKeys().startsWith("retried") && m.getReconsumeTimes() == 0) {
                 context.setDelayLevelWhenNextConsume(1);
@@ -38,8 +37,13 @@ final class Everything implements TransactionListener {
             }
             record("remoting-any", m.getKeys());
             return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
-        });
-        any.start();
+        };
+        // Only the first start can be too slow, because it loads the client's classes.
+        Chaos.start(() -> {
+            DefaultMQPushConsumer any = consumer(address, user, "remoting-any", "normal", "delay", "txn");
+            any.registerMessageListener(inAnyOrder);
+            return any;
+        }, DefaultMQPushConsumer::start, DefaultMQPushConsumer::shutdown);
         DefaultMQPushConsumer fifo = consumer(address, user, "remoting-fifo", "fifo");
         fifo.registerMessageListener((MessageListenerOrderly) (all, context) -> {
             record("remoting-fifo", all.get(0).getKeys());
