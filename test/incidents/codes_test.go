@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/url"
 	"os"
 	"slices"
 	"strconv"
@@ -118,14 +119,12 @@ func (w *watcher) watch(p *harness.Process, until time.Time, sets map[string]*se
 }
 
 func (w *watcher) look(p *harness.Process) {
-	for _, f := range ask[struct{ Active []findings.Finding }](w.t, p, "/findings").Active {
+	for _, f := range w.active(p) {
 		group, topic := f.Subject()
 		if f.Code == findings.ApplicationDown {
 			group = slices.Min(f.Groups)
 		}
-		for _, name := range append(alsoSurged(f), group+topic) {
-			w.found[name] = append(w.found[name], f)
-		}
+		w.found[group+topic] = append(w.found[group+topic], f)
 		episode := fmt.Sprint(f.ID, " ", f.DetectedMicros)
 		total, _ := strconv.ParseInt(f.Values["episodeTotal"], 10, 64)
 		if total < w.totals[episode] {
@@ -154,12 +153,23 @@ func (w *watcher) look(p *harness.Process) {
 	}
 }
 
-// alsoSurged returns the other topics and groups that a warning about a rise in traffic stands for.
-func alsoSurged(f findings.Finding) []string {
-	if f.Code != findings.TrafficSurged || f.Values["others"] == "" {
-		return nil
+// active returns the node's findings. Its list has one warning for a whole rise in traffic, so those of the other
+// topics and groups that the warning names come from their own pages.
+func (w *watcher) active(p *harness.Process) []findings.Finding {
+	list := func(query string) []findings.Finding {
+		return ask[struct{ Active []findings.Finding }](w.t, p, "/findings"+query).Active
 	}
-	return strings.Split(f.Values["others"], ", ")
+	all := list("")
+	for _, f := range all {
+		if f.Code != findings.TrafficSurged || f.Values["others"] == "" {
+			continue
+		}
+		for name := range strings.SplitSeq(f.Values["others"], ", ") {
+			name = url.QueryEscape(name)
+			all = slices.Concat(all, list("?group="+name), list("?topic="+name))
+		}
+	}
+	return all
 }
 
 func (w *watcher) has(name, code, cause string) bool {
