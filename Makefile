@@ -85,12 +85,13 @@ clean: ## remove build output; data in run/ stays
 TEST        := unit-go 'smoke unit-modules unit-web -j2'
 # secured runs alone, because it waits for a trail rule, which pauses for five minutes if its queries lack CPU time.
 INTEGRATION := race no-race integration 'e2e incidents -j2' secured
-# Each package runs once, with all of its tests. A stage with + runs in the background, at the lowest priority. Targets that mostly wait
-# for clients and timers share a stage, and those that keep both cores busy run alone.
-ALL         := '+simulation -j2' '+platforms lint-darwin lint' chaos-quick 'restarts chart networks -j3' 'live-incidents flows rollout -j3' \
-               'standby handlers dev backup -j2' 'migrate import-acl -j2' nodes upgrade features exhaustive race-all sharded \
-               'versions real-servers -j2' 'fuzz FUZZ=2s' 'containers installed -j2' 'arm wine' demo 'unit-modules unit-web smoke -j2' \
-               'e2e states migrate-short -j2' secured
+# Each package runs once, with all of its tests, in one of three lanes; stages.sh explains the prefixes. Two stages with nodes
+# fill both cores, so SPARE_TIME has only those without timeouts. BUSY is the longest lane, and ends with the stages that are
+# most sensitive to a lack of CPU time.
+SPARE_TIME  := +lint +lint-darwin +platforms '+sim SEEDS=500' +injected
+WAITING     := @chart @migrate @restarts @networks @import-acl @handlers @rollout @flows @wine @arm @containers @backup @dev @installed
+BUSY        := exhaustive race-all sharded versions real-servers 'fuzz FUZZ=2s' nodes standby chaos-quick features \
+               demo 'unit-modules unit-web smoke -j2' 'e2e states migrate-short -j2' live-incidents upgrade secured
 
 test: ## unit tests and one end-to-end pass; needs only Go and Node
 	@test/scripts/deps.sh check test
@@ -100,7 +101,7 @@ test-integration: tools ## the race detector, official clients, failover, incide
 	@test/scripts/stages.sh $(INTEGRATION)
 
 test-all: tools-all $(NPM) ## every test, at full size; resumes unless FRESH=1; STAGES=a,b selects; needs root
-	@test/scripts/stages.sh --keep-going --resume $(ALL)
+	@test/scripts/stages.sh --keep-going --resume $(SPARE_TIME) $(WAITING) $(BUSY)
 
 test-deps: ## install the Debian packages for test-integration, or with TIER=all for test-all; needs root
 	@test/scripts/deps.sh install $(or $(TIER),integration)
@@ -204,7 +205,9 @@ recordings: $(NPM) library bin/contrail-demo bin/test/stager ## record the respo
 # Stages of `make test-all`.
 
 # With both tags, a package runs all of its tests, and at full size unless -short is given.
-ALLTEST = $(GOTEST) -timeout 90m -count=1 -tags integration,exhaustive
+ALLTEST = $(GOTEST) -timeout 2h -count=1 -tags integration,exhaustive
+# The limits allow for a first run, in which the tests build their clients at a low priority.
+SLOWTEST = $(GOTEST) -timeout 90m -count=1 -tags exhaustive
 CONTRACT = -run '^($(shell paste -sd '|' tracing/clickhouse/versions/contract.txt))$$' ./tracing/clickhouse ./test/reconciliation
 
 tools-all:
@@ -258,7 +261,7 @@ chaos: bin/contrail ## the fault matrix on three nodes, reported in chaos-report
 	@test/scripts/chaos.sh
 
 chaos-quick: ## every row for a few seconds, three at a time, without the table
-	$(GOTEST) -timeout 90m -count=1 -tags exhaustive -parallel 3 ./test/chaos
+	$(SLOWTEST) -parallel 3 ./test/chaos
 
 fuzz: ## each fuzz target for FUZZ (60s)
 	@test/scripts/fuzz.sh $(FUZZ)
@@ -266,44 +269,44 @@ fuzz: ## each fuzz target for FUZZ (60s)
 upgrade: bin/contrail ## a rolling upgrade from the last release and back under load, upgrades of older ones, and address changes; needs root
 	@test/scripts/upgrade.sh
 
-standby: ## a standby site through partitions, long breaks and interrupted switches
-	$(ALLTEST) ./test/standby
+standby: ## a standby site through partitions, long breaks and interrupted switches; FLAGS=-promotions=10 is longer
+	$(ALLTEST) ./test/standby $(FLAGS)
 
 features: library ## retention, deduplication and order by key with official clients, lost responses, killed leaders and an upgrade; FLAGS go to go test
 	@test/scripts/features.sh $(FLAGS)
 
 networks: library ## official clients behind NAT, port mappings and HAProxy, through a killed leader; needs root; FLAGS go to go test
-	$(GOTEST) -timeout 60m -count=1 -v -tags exhaustive ./test/networks -skip '^Test(Rolling|Chart)' $(FLAGS)
+	$(SLOWTEST) -v ./test/networks -skip '^Test(Rolling|Chart)' $(FLAGS)
 
-restarts: library ## official clients through rolling restarts, direct and behind HAProxy; needs root; FLAGS=-rounds=1 is shorter
-	$(GOTEST) -timeout 90m -count=1 -v -tags exhaustive ./test/networks -run '^TestRolling' -skip Chart $(FLAGS)
+restarts: library ## official clients through rolling restarts, direct and behind HAProxy; needs root; FLAGS=-rounds=3 repeats them
+	$(SLOWTEST) -v ./test/networks -run '^TestRolling' -skip Chart $(FLAGS)
 
 chart: library ## official clients through rolling restarts and faults of the Helm chart under Kubernetes; needs root
-	$(GOTEST) -timeout 90m -count=1 -v -tags exhaustive ./test/networks -run Chart $(FLAGS)
+	$(SLOWTEST) -v ./test/networks -run Chart $(FLAGS)
 
 flows: library ## the flows of ten applications, and the repair of a shop across a restart, checked against their ledgers; takes 10 minutes
-	$(GOTEST) -count=1 -v -tags exhaustive ./test/flows $(FLAGS)
+	$(SLOWTEST) -v ./test/flows $(FLAGS)
 
 rollout: ## releases that change subscriptions, with each official client and a killed leader; FLAGS=-groups=java-lite selects
-	$(GOTEST) -count=1 -v -tags exhaustive ./test/rollout -skip 'TestDownloads|TestCompare' $(FLAGS)
+	$(SLOWTEST) -v ./test/rollout -skip 'TestDownloads|TestCompare' $(FLAGS)
 
 handlers: library ## the errors that applications report over OTLP, through a kill and a collector, and a flood of spans; needs root; FLAGS go to go test
-	$(GOTEST) -count=1 -v -tags exhaustive ./test/handlers $(FLAGS)
+	$(SLOWTEST) -v ./test/handlers $(FLAGS)
 
 backup: library ## backup and restore of three nodes under load, to a directory and to an S3 store
 	@test/scripts/backup.sh
 
 migrate-short: ## Java applications move from one Apache RocketMQ broker to one node
-	$(GOTEST) -count=1 -tags exhaustive ./test/migrate -run TestShortDownloads
-	test/scripts/ownnet.sh $(GOTEST) -count=1 -tags exhaustive ./test/migrate -run TestShortMigration $(FLAGS)
+	$(SLOWTEST) ./test/migrate -run TestShortDownloads
+	test/scripts/ownnet.sh $(SLOWTEST) ./test/migrate -run TestShortMigration $(FLAGS)
 
 migrate: library ## Java applications move from Apache RocketMQ 5.5 and 4.9, with and without ACL; APACHE=5.5.0-acl runs one
-	$(GOTEST) -count=1 -tags exhaustive ./test/migrate -run TestApplicationsCompile
+	$(SLOWTEST) ./test/migrate -run TestApplicationsCompile
 	test/scripts/ownnet.sh $(GO) test -v -timeout 0 -count=1 -tags exhaustive ./test/migrate -run 'TestMigration/$(APACHE)' $(FLAGS)
 
 import-acl: ## who may send and consume with generated ACL files, on four RocketMQ versions and after an import; FLAGS=-update records
-	$(GOTEST) -count=1 -tags exhaustive ./test/migrate -run TestACLDownloads
-	test/scripts/ownnet.sh $(GOTEST) -count=1 -tags exhaustive ./test/migrate -run TestImportAgainstBrokers $(FLAGS)
+	$(SLOWTEST) ./test/migrate -run TestACLDownloads
+	test/scripts/ownnet.sh $(SLOWTEST) ./test/migrate -run TestImportAgainstBrokers $(FLAGS)
 
 containers: bin/contrail ## the Helm chart and the Compose files; needs helm, kube-apiserver, kubectl, etcd, docker-compose and root
 	@test/scripts/containers.sh
@@ -315,8 +318,8 @@ arm: ## the linux/arm64 build under emulation; needs root
 	@test/scripts/arm.sh
 
 wine: ## the windows/amd64 build under Wine, with the Spring Boot example
-	$(GOTEST) -count=1 -tags exhaustive ./test/wine -run TestDownloads
-	test/scripts/ownnet.sh $(GOTEST) -count=1 -v -tags exhaustive ./test/wine -run TestWindows $(FLAGS)
+	$(SLOWTEST) ./test/wine -run TestDownloads
+	test/scripts/ownnet.sh $(SLOWTEST) -v ./test/wine -run TestWindows $(FLAGS)
 
 $(NPM): $(UI)/package-lock.json
 	cd $(UI) && npm ci --no-audit --no-fund --silent && touch node_modules/.package-lock.json

@@ -7,8 +7,10 @@
 # With --resume, a stage that has already passed on the same files is skipped, unless FRESH is set. If STAGES names some targets, only
 # the stages that have one of them run, so that several terminals or machines can share the work.
 #
-# A stage that starts with + runs beside the following ones at the lowest priority, and its output is printed at the end.
-# It may stall for a minute, so use + only for a stage that does not depend on timing.
+# Two more lanes run beside the following stages. Each has one stage at a time, and prints its output when that ends:
+#
+#   @STAGE  runs at the usual priority. Use it for a stage that mostly waits.
+#   +STAGE  runs at the lowest priority. It may stall for a minute, so it must not depend on timing.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 keep_going=false resume=false
@@ -24,7 +26,7 @@ wanted=()
 if $resume; then IFS=', ' read -ra wanted <<< "${STAGES:-}"; fi
 
 # targets STAGE... prints the targets of the stages, without their flags and variables.
-targets() { tr ' ' '\n' <<< "${*#+}" | grep -vE '^-|=' | xargs; }
+targets() { tr ' ' '\n' <<< "${*#[+@]}" | grep -vE '^-|=' | xargs; }
 
 known=$(targets "$@")
 for target in "${wanted[@]}"; do
@@ -114,26 +116,41 @@ run() {
 }
 
 if [ -n "$passed" ] && [ -n "${FRESH:-}" ]; then
-  for stage in "${@#+}"; do
+  for stage in "${@#[+@]}"; do
     if selected "$stage"; then forget "$stage"; fi
   done
 fi
 
-status=0 background=()
+# beside NICENESS STAGE starts a stage in the background, after the previous one with that niceness has ended.
+beside() {
+  local previous=${lanes[$1]:-} output=$work/${#background[@]}
+  (
+    trap - INT # Bash makes a background job ignore Ctrl-C unless the job resets the signal
+    while [ -n "$previous" ] && [ ! -e "$previous.ended" ]; do sleep 1; done
+    run "$1" "$2" > "$output" 2>&1
+    result=$?
+    cat "$output"
+    touch "$output.ended"
+    exit $result
+  ) &
+  lanes[$1]=$output
+  background+=($!)
+}
+
+status=0 background=() lanes=()
 for stage in "$@"; do
   if [ $status != 0 ] && ! $keep_going; then
     printf '%-36s not run\n' "$(targets "$stage")" >> "$work/summary"
   elif [[ $stage == +* ]]; then
-    # Bash makes a background job ignore Ctrl-C unless the job resets the signal.
-    (trap - INT; run 19 "${stage:1}" > "$work/${#background[@]}" 2>&1) &
-    background+=($!)
+    beside 19 "${stage:1}"
+  elif [[ $stage == @* ]]; then
+    beside 0 "${stage:1}"
   elif ! run 0 "$stage"; then
     status=1
   fi
 done
-for i in "${!background[@]}"; do
-  wait "${background[i]}" || status=1
-  cat "$work/$i"
+for job in "${background[@]}"; do
+  wait "$job" || status=1
 done
 if [ $status != 0 ]; then
   result=FAILED

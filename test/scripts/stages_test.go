@@ -9,9 +9,10 @@ import (
 	"testing"
 )
 
-func TestStagesResume(t *testing.T) {
+// clone returns a shell in a new repository that has stages.sh and a Makefile.
+func clone(t *testing.T, makefile string) (shell func(command string) string) {
 	dir, cache := t.TempDir(), t.TempDir()
-	shell := func(command string) string {
+	shell = func(command string) string {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "bash", "-c", command)
 		cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + cache}
@@ -25,9 +26,35 @@ func TestStagesResume(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte(makefile), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	shell(`mkdir -p test/scripts && cp "` + script + `" test/scripts && printf 'ran\nfixed\nprinted\n' > .gitignore
-printf 'a b:\n\tprintf $@ >> ran\nc d:\n\tprintf $@ >> ran; test -e fixed\nedit:\n\tprintf e >> ran; touch edited\n' > Makefile
 git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm first`)
+	return shell
+}
+
+// The stages a and b each wait for one in another lane, and c must wait for a.
+func TestStagesRunInLanes(t *testing.T) {
+	shell := clone(t, `
+after = for i in $$(seq 1200); do grep -qs $(1) ran && break; sleep 0.1; done
+a: ; $(call after,b); printf a >> ran
+b: ; $(call after,d); printf b >> ran
+c: ; printf c >> ran; false
+d: ; printf d >> ran
+`)
+	got := shell(`test/scripts/stages.sh @a @c +b d > printed 2>&1; printf "$? $(cat ran) $(grep -c '^=== make' printed)"`)
+	if want := "1 dbac 4"; got != want {
+		t.Errorf("the status, the order and the number of printed stages are %q, want %q", got, want)
+	}
+}
+
+func TestStagesResume(t *testing.T) {
+	shell := clone(t, `
+a b: ; printf $@ >> ran
+c d: ; printf $@ >> ran; test -e fixed
+edit: ; printf e >> ran; touch edited
+`)
 	for _, step := range []struct{ name, before, stages, want string }{
 		{"first run", "", "a c +b", "acb 1 FAILED"},
 		{"only the failure is repeated", "", "a c +b", "c 1 FAILED"},
