@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/url"
 	"os"
 	"slices"
 	"strconv"
@@ -165,8 +164,10 @@ func (w *watcher) active(p *harness.Process) []findings.Finding {
 			continue
 		}
 		for name := range strings.SplitSeq(f.Values["others"], ", ") {
-			name = url.QueryEscape(name)
-			all = slices.Concat(all, list("?group="+name), list("?topic="+name))
+			all = append(all, list("?topic="+name)...)
+			if hasGroup := harness.API(p.Console, "/groups/"+name, new(any)) == nil; hasGroup {
+				all = append(all, list("?group="+name)...)
+			}
 		}
 	}
 	return all
