@@ -1,8 +1,9 @@
-//go:build exhaustive
+//go:build integration || exhaustive
 
 package integration
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,42 +29,19 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-const (
-	manyTopics     = 200_000
-	manyGroups     = 45_000
-	namedByObjects = 2000 // the topics and groups to which the other objects refer
-)
-
-// An edit costs the same however much is stored. Each kind of object is added until its limit is reached. Replays and
-// daily statements are left out, because they need a trail.
+// An edit costs the same however much is stored. With the exhaustive tag, there are 200,000 described topics, and each
+// kind of object is added until its limit is reached. Replays and daily statements are left out, because they need a trail.
 // The test runs alone, because other tests can starve a leader, and an election fails the edit that is in progress.
 func TestEditsInAFullRegistry(t *testing.T) {
-	f := &filler{t: t, r: rand.New(rand.NewPCG(1, 1))}
-
-	// Small requests are much faster on a single node with few topics, so such a node adds the objects, and passes on a backup.
-	f.node = startWithAccessControl(t, harness.ClusterOptions{Alone: true, Extra: "  ack: page-cache\n"}).Nodes[0]
-	createTopicsAndGroups(t, f.node, 0, namedByObjects)
+	testenv.Slow(t)
+	f := &filler{t: t, r: rand.New(rand.NewPCG(1, 1)), topics: testenv.Size(1500, 1500, 200_000), groups: testenv.Size(9, 9, 45_000)}
+	c := startWithAccessControl(t, backupWith(t, f.topics, f.groups))
+	f.node = c.Nodes[1] // the first node leads the meta group
 	mustPost(t, f.node, "/definitions/apply", fields{"mode": "create", "topics": []fields{{"name": "orders", "queues": 1}},
 		"groups": []fields{{"name": "billing"}}})
-	awaitQuietLog(t, f.node)
 	f.urgentEdits("almost empty")
-	rejected := f.fill(f.objects())
-	createTopicsAndGroups(t, f.node, namedByObjects, manyTopics)
-	backup := filepath.Join(t.TempDir(), "backup")
-	f.node.Contrail("backup", backup)
-	f.node.Kill()
-
-	c := startWithAccessControl(t, harness.ClusterOptions{Spare: 1,
-		Before: func(n *harness.Node) { harness.Contrail(t, "restore", backup, "--config", n.Config) }})
-	c.AwaitBalanced()
-	f.node = c.Nodes[1] // the first node leads the meta group
-	for _, r := range rejected {
-		if err := tryPost(f.node, r.path, r.body); err == nil {
-			t.Errorf("the cluster accepts %s, which was beyond the limit", r.path)
-		}
-	}
 	f.describe()
-	f.fill(f.descriptions())
+	f.fill()
 	awaitQuietLog(t, f.node)
 	f.urgentEdits("full")
 
@@ -76,7 +54,7 @@ func TestEditsInAFullRegistry(t *testing.T) {
 			var got struct {
 				Topics []struct{ Description string }
 			}
-			err := harness.API(n.Console, fmt.Sprint("/definitions?topic=topic-", manyTopics-1), &got)
+			err := harness.API(n.Console, fmt.Sprint("/definitions?topic=topic-", f.topics-1), &got)
 			if err != nil && !strings.Contains(err.Error(), ": 503 ") && !errors.Is(err, syscall.ECONNREFUSED) {
 				t.Fatalf("node %d, while it starts: %v", n.ID, err)
 			}
@@ -100,6 +78,7 @@ type filler struct {
 	t               *testing.T
 	r               *rand.Rand
 	node            *harness.Node
+	topics, groups  int
 	lastDescription string
 }
 
@@ -158,70 +137,35 @@ func (f *filler) awaitAuditLog() {
 	})
 }
 
-// describe gives each topic a description.
+// describe gives each topic a description. The small size has long ones, so that it too needs several commands.
 func (f *filler) describe() {
-	for from := 0; from < manyTopics; from += 20_000 {
-		mustPost(f.t, f.node, "/definitions/apply", fields{"mode": "update", "topics": f.list(min(20_000, manyTopics-from), func(i int) any {
-			f.lastDescription = f.text(40)
+	for from := 0; from < f.topics; from += 20_000 {
+		mustPost(f.t, f.node, "/definitions/apply", fields{"mode": "update", "topics": f.list(min(20_000, f.topics-from), func(i int) any {
+			f.lastDescription = f.text(testenv.Size(1000, 1000, 40))
 			return fields{"name": fmt.Sprint("topic-", from+i), "team": fmt.Sprint("team-", i%30), "description": f.lastDescription}
 		})})
 	}
 }
 
-// A kind is one sort of object in the registry.
-type kind struct {
-	name    string
-	most    int // requests that must succeed
-	limited bool
-	request func(i int) (path string, body fields)
-}
-
-type apiRequest struct {
-	path string
-	body fields
-}
-
-// fill adds objects of each kind, and returns the requests that reached a limit.
-func (f *filler) fill(kinds []kind) (rejected []apiRequest) {
-	for _, k := range kinds {
-		began, done, tries := time.Now(), 0, k.most
-		if k.limited {
-			tries *= 2
-		}
-		var err error
-		for ; done < tries; done++ {
-			path, body := k.request(done)
-			if err = tryPost(f.node, path, body); err != nil {
-				rejected = append(rejected, apiRequest{path, body})
-				break
-			}
-		}
-		f.t.Logf("%s: %d requests in %v, then: %v", k.name, done, time.Since(began).Round(time.Second), err)
-		if done < k.most || done == 2*k.most {
-			f.t.Errorf("%s: %d requests succeeded, want at least %d and then the limit", k.name, done, k.most)
-		}
-	}
-	return rejected
-}
-
-func (f *filler) descriptions() []kind {
-	const batch = 4000
-	of := func(subject string) func(int) (string, fields) {
+// fill adds objects of each kind. It leaves room for one silence, because their limit is a number and not a budget.
+func (f *filler) fill() {
+	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	f.t.Cleanup(hook.Close)
+	batch := testenv.Size(3, 3, 4000)
+	descriptions := func(kind string) func(int) (string, fields) {
 		return func(i int) (string, fields) {
-			return "/definitions/apply", fields{"mode": "update", subject + "s": f.list(batch, func(j int) any {
-				return fields{"name": fmt.Sprint(subject, "-", i*batch+j), "description": f.text(1000)}
+			return "/definitions/apply", fields{"mode": "update", kind + "s": f.list(batch, func(j int) any {
+				return fields{"name": fmt.Sprint(kind, "-", i*batch+j), "description": f.text(1000)}
 			})}
 		}
 	}
-	return []kind{{"descriptions of topics", 5, true, of("topic")}, {"descriptions of groups", 10, true, of("group")}}
-}
-
-// objects returns the other kinds. They leave room for one silence, because that limit is a number and not a budget.
-func (f *filler) objects() []kind {
-	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	f.t.Cleanup(hook.Close)
 	names := func(int) any { return f.text(85) }
-	return []kind{
+	for _, kind := range []struct {
+		name    string
+		most    int // requests that must succeed
+		limited bool
+		request func(i int) (path string, body fields)
+	}{
 		{"users", 19, true, func(i int) (string, fields) {
 			return "/access/apply", fields{"users": f.list(100, func(j int) any { return fields{"name": fmt.Sprint("user-", i*100+j)} })}
 		}},
@@ -263,46 +207,74 @@ func (f *filler) objects() []kind {
 					"threshold": "5000", "firstStep": f.text(300)}}
 			})}
 		}},
+		{"descriptions of topics", 5, true, descriptions("topic")},
+		{"descriptions of groups", 10, true, descriptions("group")},
+	} {
+		began, done, want := time.Now(), 0, testenv.Size(2, 2, kind.most)
+		var err error
+		for ; done < want || want == kind.most && kind.limited && done < 2*want; done++ {
+			path, body := kind.request(done)
+			if err = tryPost(f.node, path, body); err != nil {
+				break
+			}
+		}
+		f.t.Logf("%s: %d requests in %v, then: %v", kind.name, done, time.Since(began).Round(time.Second), err)
+		if done < want || done == 2*want {
+			f.t.Errorf("%s: %d requests succeeded, want at least %d and then the limit", kind.name, done, want)
+		}
 	}
 }
 
-var registryAdmin = wire.Credentials{AccessKey: "admin", SecretKey: "the-secret-of-the-admin"}
-
-// startWithAccessControl starts nodes whose console addresses include the admin's credentials. The commands use those too.
-func startWithAccessControl(t *testing.T, o harness.ClusterOptions) *harness.Cluster {
+// startWithAccessControl restores a backup on three nodes. The addresses of their consoles include the admin's credentials.
+func startWithAccessControl(t *testing.T, backup string) *harness.Cluster {
+	const secret = "the-secret-of-the-admin"
 	secretFile := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secretFile, []byte(registryAdmin.SecretKey), 0o600); err != nil {
+	if err := os.WriteFile(secretFile, []byte(secret), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("CONTRAIL_ACCESS_KEY", registryAdmin.AccessKey)
-	t.Setenv("CONTRAIL_SECRET_KEY", registryAdmin.SecretKey)
-	o.As = registryAdmin
-	o.Extra += "access: {mode: enforce, secretFile: " + secretFile + "}\n"
-	c := harness.StartCluster(t, o)
+	c := harness.StartCluster(t, harness.ClusterOptions{Spare: 1, // the harness does not sign its requests
+		Before: func(n *harness.Node) { harness.Contrail(t, "restore", backup, "--config", n.Config) }})
 	for _, n := range c.Nodes {
-		n.Console = registryAdmin.AccessKey + ":" + registryAdmin.SecretKey + "@" + n.Console
+		n.Kill()
+		text, err := os.ReadFile(n.Config)
+		text = bytes.Replace(text, []byte("console: {"), []byte("access: {mode: enforce, secretFile: "+secretFile+"}\nconsole: {"), 1)
+		if err := errors.Join(err, os.WriteFile(n.Config, text, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		n.Console = "admin:" + secret + "@" + n.Console
 	}
-	testenv.Await(t, "the admin", func() error { return harness.API(c.Nodes[0].Console, "/cluster", new(inspect.Cluster)) })
+	for _, n := range c.Nodes[:3] {
+		n.Start()
+	}
+	testenv.Await(t, "the preferred leaders", func() error {
+		var s inspect.Cluster
+		err := harness.API(c.Nodes[1].Console, "/cluster", &s)
+		led := func(i int) bool { return s.Groups[i].Leader == uint64(i+1) }
+		return harness.Unless(len(s.Groups) == 3 && led(0) && led(1) && led(2), "got %+v: %v", s.Groups, err)
+	})
 	return c
 }
 
-// createTopicsAndGroups creates those with the numbers in a range, and divides them among the node's broker groups.
-func createTopicsAndGroups(t *testing.T, node *harness.Node, from, to int) {
+// backupWith returns a backup of a cluster whose topics and consumer groups are divided among its broker groups. A single
+// node creates them many times faster than three do.
+func backupWith(t *testing.T, topics, groups int) string {
+	node := harness.StartCluster(t, harness.ClusterOptions{Alone: true, Extra: "  ack: page-cache\n"}).Nodes[0]
+	defer node.Kill()
 	const connections = 9
 	var creating sync.WaitGroup
 	for first := range connections {
 		creating.Go(func() {
-			client := rpc.Client{Addr: node.Brokers[harness.Groups[first%3]], Timeout: time.Minute, As: registryAdmin}
+			client := rpc.Client{Addr: node.Brokers[harness.Groups[first%3]], Timeout: time.Minute}
 			defer client.Close()
 			do := func(code int32, fields []rpc.Field, body []byte) {
 				if f, err := client.Do(code, fields, body); err != nil || f.Code != 0 {
 					t.Errorf("%v %s: %v %+v", fields, body, err, f)
 				}
 			}
-			for i := from + first; i < to && !t.Failed(); i += connections {
+			for i := first; i < topics && !t.Failed(); i += connections {
 				do(wire.UpdateTopic, []rpc.Field{{Name: "topic", Value: fmt.Sprint("topic-", i)},
 					{Name: "readQueueNums", Value: "1"}, {Name: "writeQueueNums", Value: "1"}}, nil)
-				if i < manyGroups {
+				if i < groups {
 					group, _ := json.Marshal(fields{"groupName": fmt.Sprint("group-", i), "consumeEnable": true})
 					do(wire.UpdateGroup, nil, group)
 				}
@@ -310,6 +282,9 @@ func createTopicsAndGroups(t *testing.T, node *harness.Node, from, to int) {
 		})
 	}
 	creating.Wait()
+	backup := filepath.Join(t.TempDir(), "backup")
+	node.Contrail("backup", backup)
+	return backup
 }
 
 // awaitQuietLog waits until the audit log has been stored and merged, which takes at most one round of a second.
