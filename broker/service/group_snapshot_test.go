@@ -26,7 +26,7 @@ func (*quietConn) Notify(string) {}
 
 // Whatever happens to groups, topics and consumers, the snapshot agrees with a fresh count.
 func TestSnapshotMatchesAFreshCount(t *testing.T) {
-	for seed := range uint64(testenv.Size(2, 10, 100)) {
+	for seed := range uint64(testenv.Size(2, 10, 300)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { changeAndCompare(t, rand.New(rand.NewPCG(seed, 0))) })
 		})

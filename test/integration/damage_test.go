@@ -21,8 +21,7 @@ import (
 )
 
 // These tests take the classes of the files from the table in the manual, so a file that the manual omits fails them.
-// They try every file with every damage, or in CI some of those pairs. A case takes many times longer with a trail, so the single node
-// and the cluster each take half of those, like the two colors of a chessboard.
+// They try every file with every damage, or in CI some of those pairs.
 
 // A fileKind is one pattern in the manual's table.
 type fileKind struct{ pattern, class string }
@@ -105,18 +104,16 @@ func (d damage) harm(t *testing.T, name string) []byte {
 }
 
 // eachDamage calls try for the files in dir, with each damage. With a trail it takes only the files that the trail
-// depends on, and the half 0 or 1 of the cases. Of several files of one kind, pick returns the oldest or the newest, and ""
-// if there is none now.
-func eachDamage(t *testing.T, dir string, trail bool, half int, try func(k fileKind, d damage, pick func() string)) {
+// depends on. Of several files of one kind, pick returns the oldest or the newest, and "" if there is none now.
+func eachDamage(t *testing.T, dir string, trail bool, try func(k fileKind, d damage, pick func() string)) {
 	files, selected := filesByKind(t, dir), testenv.OneIn(31)
-	for row, k := range documentedFiles(t) {
+	for _, k := range documentedFiles(t) {
 		if len(files[k]) == 0 || trail != (strings.HasPrefix(k.pattern, "trail") || strings.Contains(k.pattern, "/notes")) {
 			continue
 		}
 		for _, newest := range []bool{true, false}[:min(len(files[k]), 2)] {
-			for column, d := range damages {
-				inOtherHalf := trail && (row+column)%2 != half
-				if inOtherHalf || !selected() || t.Failed() {
+			for _, d := range damages {
+				if !selected() || t.Failed() {
 					continue
 				}
 				try(k, d, func() string {
@@ -271,7 +268,7 @@ func TestDamagedFilesOfASingleNode(t *testing.T) {
 		}
 		p.Stop()
 		harness.Run(t, "cp", "-a", dir, saved)
-		eachDamage(t, dir, trail, 0, func(k fileKind, d damage, pick func() string) {
+		eachDamage(t, dir, trail, func(k fileKind, d damage, pick func() string) {
 			name := pick()
 			before := d.harm(t, name)
 			started, got, err := p.TryRun(), 0, error(nil)
@@ -323,7 +320,7 @@ func TestDamagedFilesInACluster(t *testing.T) {
 			settings = changeSettings(n.Contrail)
 		}
 		n.Stop()
-		eachDamage(t, n.Dir, trail, 1, func(k fileKind, d damage, pick func() string) {
+		eachDamage(t, n.Dir, trail, func(k fileKind, d damage, pick func() string) {
 			name := pick()
 			if name == "" { // it was deleted by an earlier case, and nothing has written it again
 				return
