@@ -152,8 +152,8 @@ func (w *watcher) look(p *harness.Process) {
 	}
 }
 
-// active returns the node's findings. Its list has one warning for a whole rise in traffic, so those of the other
-// topics and groups that the warning names come from their own pages.
+// active returns the node's findings. The API merges simultaneous surges and overloads into one warning, which names the
+// other topics and groups. So active also asks for the findings of each of those.
 func (w *watcher) active(p *harness.Process) []findings.Finding {
 	list := func(query string) []findings.Finding {
 		return ask[struct{ Active []findings.Finding }](w.t, p, "/findings"+query).Active
