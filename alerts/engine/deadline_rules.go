@@ -7,30 +7,31 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/deadline"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // CheckDeadline applies a rule with a deadline to the messages that were due in a time range. The range should end at
-// least trail.UsualLag before the present, so that the trail has the records from up to its end.
-func CheckDeadline(ctx context.Context, t trail.Deadlines, r *policy.Compiled, from, to time.Time,
+// least trail.UsualLag before the present, so that the trail has the records from up to its end. group is the current state of the
+// rule's consumer group, if it has one that exists.
+func CheckDeadline(ctx context.Context, t deadline.Trail, r *policy.Compiled, group inspect.Group, from, to time.Time,
 	examples int) (deadline.Result, error) {
-	q := trail.DeadlineQuery{Topic: r.Topic, FromMicros: from.UnixMicro(), ToMicros: to.UnixMicro(),
-		WithinMicros: r.Deadline.Microseconds(), Examples: examples, OtherTag: r.OtherTag, KeyPrefix: r.KeyPrefix,
-		Fields: trail.ParseFields(r.IDField), OtherFields: trail.ParseFields(r.OtherIDField)}
-	if r.Tag != "" {
-		q.Tags = []string{r.Tag}
-	}
+	q := deadline.Query{FlowStep: trail.FlowStep{Topic: r.Topic, Tag: r.Tag}, FromMicros: from.UnixMicro(), ToMicros: to.UnixMicro(),
+		WithinMicros: r.Deadline.Microseconds(), Examples: examples}
 	if r.Event == policy.EventLate {
-		return deadline.Consumed(ctx, t, q, r.Group)
+		group.Name = r.Group
+		return deadline.Consumed(ctx, t, q, group)
 	}
-	return deadline.Matched(ctx, t, q, r.OtherTopic)
+	return deadline.Matched(ctx, t, q, followup.Expectation{In: []trail.FlowStep{{Topic: r.OtherTopic, Tag: r.OtherTag}},
+		KeyPrefix: r.KeyPrefix, Fields: followup.ParseFields(r.IDField), NextFields: followup.ParseFields(r.OtherIDField)})
 }
 
 // countMisses sets c to the share of messages that missed the deadline of r.
-func (t *trailCounter) countMisses(ctx context.Context, r *policy.Compiled, c *trailCount) error {
+func (t *trailCounter) countMisses(ctx context.Context, r *policy.Compiled, group inspect.Group, c *trailCount) error {
 	to := c.at.Add(-trail.UsualLag)
-	result, err := CheckDeadline(ctx, t.trail, r, to.Add(-r.Span), to, MaxExamples)
+	result, err := CheckDeadline(ctx, t.trail, r, group, to.Add(-r.Span), to, MaxExamples)
 	if errors.Is(err, trail.ErrTooLarge) || errors.Is(err, trail.ErrTimedOut) {
 		c.noData = NoDataTooSlow
 		return nil

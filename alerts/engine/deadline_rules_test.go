@@ -1,45 +1,65 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"testing"
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/diagnostics/deadline"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/trailtest"
 )
 
-// keyTrail reports that some of 400 messages were unmatched.
+// keyTrail has 400 orders that were due half a minute ago, of which the first ones have no payment.
 type keyTrail struct {
-	trail.Deadlines
+	deadline.Trail
 	t      *testing.T
-	missed uint64
+	missed int
 	gaps   []trail.Gap
 	err    error
 }
 
-func (k *keyTrail) Unmatched(_ context.Context, q trail.DeadlineQuery, other string) (trail.Misses, error) {
-	if q.ToMicros != time.Now().Add(-trail.UsualLag).UnixMicro() || q.ToMicros-q.FromMicros != 60e6 ||
-		q.WithinMicros != 300e6 || other != "payments" {
-		k.t.Errorf("got query %+v for %s", q, other)
-	}
-	return trail.Misses{Minutes: []trail.MissCount{{Total: 100, Missed: k.missed}, {Total: 300}},
-		Examples: []trail.Message{{Keys: []string{"order-1"}}},
-		Coverage: trail.Coverage{FromMicros: q.FromMicros, ToMicros: q.ToMicros, Gaps: k.gaps}}, k.err
+func (k *keyTrail) Coverage(_ context.Context, from, to int64) trail.Coverage {
+	return trail.Coverage{FromMicros: from, ToMicros: to, Gaps: k.gaps}
 }
 
-func (s *site) Unmatched(ctx context.Context, q trail.DeadlineQuery, other string) (trail.Misses, error) {
-	var current trail.Deadlines
-	s.set(func() { current = s.Deadlines })
-	return current.Unmatched(ctx, q, other)
+func (k *keyTrail) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
+	end := time.Now().Add(-trail.UsualLag - 5*time.Minute).UnixMicro()
+	if q.Identify && (q.ToMicros != end || q.ToMicros-q.FromMicros != 60e6) {
+		k.t.Errorf("got the scan %+v", q)
+	}
+	var all []trail.Message
+	for i := range 400 {
+		m := trail.Message{ID: fmt.Sprint(i), Topic: "orders", Keys: []string{fmt.Sprint("order-", i+1)}, AppendedMicros: end - 30e6 - int64(i)}
+		all = append(all, m)
+		if m.Topic = "payments"; i >= k.missed {
+			all = append(all, m)
+		}
+	}
+	return cmp.Or(k.err, trailtest.ScanSteps(all, q, visit))
+}
+
+func (s *site) current() (t deadline.Trail) {
+	s.set(func() { t = s.Trail })
+	return t
+}
+
+func (s *site) Coverage(ctx context.Context, from, to int64) trail.Coverage {
+	return s.current().Coverage(ctx, from, to)
+}
+
+func (s *site) ScanSteps(ctx context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
+	return s.current().ScanSteps(ctx, q, visit)
 }
 
 func TestDeadlineRules(t *testing.T) {
 	withSite(t, nil, func(t *testing.T, s *site) {
 		answer := func(k keyTrail) {
 			k.t = t
-			s.set(func() { s.Deadlines = &k })
+			s.set(func() { s.Trail = &k })
 			after(30 * time.Second)
 		}
 		s.set(func() {
@@ -54,7 +74,7 @@ func TestDeadlineRules(t *testing.T) {
 		const firing = "major 5 of 400 messages of orders had a key that did not appear in payments within 5m" +
 			" (1.25% over 1m; error budget 1%)"
 		s.wantFiring(t, firing)
-		if f := s.runner.View().Alerts[0].Frozen; len(f.Examples) != 1 || f.Examples[0].Keys != "order-1" {
+		if f := s.runner.View().Alerts[0].Frozen; len(f.Examples) != 5 || f.Examples[0].Keys != "order-1" {
 			t.Errorf("got evidence %+v, want the key order-1", f)
 		}
 		answer(keyTrail{gaps: gap})
@@ -66,3 +86,5 @@ func TestDeadlineRules(t *testing.T) {
 		s.wantNoData(t, NoDataTooSlow)
 	})
 }
+
+func (*site) CountStored(context.Context, int64, int64) (map[string]uint64, error) { return nil, nil }

@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/deadline"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -66,7 +67,7 @@ func lagging(name, topic string, backlog int64, age time.Duration) Group {
 // site is a cluster with a policy and recording receivers. Tests change it only while the Runner is idle.
 type site struct {
 	*fixture
-	trail.Deadlines
+	deadline.Trail
 	runner   *Runner
 	policy   *policy.Policy
 	snapshot Snapshot

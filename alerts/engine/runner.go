@@ -205,7 +205,7 @@ func (r *Runner) tick(now time.Time) {
 		r.history.record(&evaluation{Snapshot: s, trends: r.trends}, now)
 	}
 	fired, resolved := r.book.Step(now, slices.Concat(Evaluate(s, r.trends, r.settings),
-		evaluateUserRules(s, r.policy, r.book.activeLabels()), r.counter.evaluate(r.ctx, &r.wg, r.policy, now)))
+		evaluateUserRules(s, r.policy, r.book.activeLabels()), r.counter.evaluate(r.ctx, &r.wg, s, now)))
 	r.captureEvidence(fired, now)
 	r.persist()
 	for _, a := range append(fired, resolved...) {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/deadline"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -26,7 +28,7 @@ const (
 
 // Trail runs the queries of trail rules.
 type Trail interface {
-	trail.Deadlines
+	deadline.Trail
 	Search(ctx context.Context, q trail.Query) (trail.Matches, error)
 }
 
@@ -72,9 +74,9 @@ type trailCount struct {
 }
 
 // evaluate starts the queries that are due, and returns the results of the trail rules from their latest counts.
-func (t *trailCounter) evaluate(ctx context.Context, wg *sync.WaitGroup, p *policy.Policy, now time.Time) (out []Result) {
+func (t *trailCounter) evaluate(ctx context.Context, wg *sync.WaitGroup, s *Snapshot, now time.Time) (out []Result) {
 	current, lanes := map[policy.Rule]*trailRule{}, map[string]chan struct{}{}
-	for _, r := range p.Rules {
+	for _, r := range s.Policy.Rules {
 		if r.Off || r.Type != policy.TypeTrail {
 			continue
 		}
@@ -103,7 +105,11 @@ func (t *trailCounter) evaluate(ctx context.Context, wg *sync.WaitGroup, p *poli
 		if state.pending == nil && now.Sub(state.last.at) >= state.last.interval(r) {
 			pending, lane := make(chan trailCount, 1), lanes[r.Share]
 			state.pending, state.queuedAt = pending, now
-			wg.Go(func() { pending <- t.count(ctx, r, lane) })
+			var group inspect.Group
+			if i := slices.IndexFunc(s.Groups, func(g Group) bool { return g.Name == r.Group }); i >= 0 {
+				group = s.Groups[i].Group
+			}
+			wg.Go(func() { pending <- t.count(ctx, r, group, lane) })
 		}
 		result := state.last.result(r, now)
 		if state.pending != nil && now.Sub(state.queuedAt) > maxTrailInterval && (result.NoData == "" || result.NoData == NoDataWaiting) {
@@ -144,7 +150,7 @@ func (c *trailCount) result(r *policy.Compiled, now time.Time) Result {
 }
 
 // count runs a rule's query. It is called on a separate goroutine. lane is nil for the operators' rules.
-func (t *trailCounter) count(ctx context.Context, r *policy.Compiled, lane chan struct{}) trailCount {
+func (t *trailCounter) count(ctx context.Context, r *policy.Compiled, group inspect.Group, lane chan struct{}) trailCount {
 	for _, semaphore := range []chan struct{}{lane, t.slots} {
 		if semaphore == nil {
 			continue
@@ -159,11 +165,13 @@ func (t *trailCounter) count(ctx context.Context, r *policy.Compiled, lane chan 
 	ctx, cancel := context.WithTimeout(trail.Pin(ctx), trailTimeout)
 	defer cancel()
 	c := trailCount{at: time.Now()}
-	query := t.countMessages
+	var err error
 	if r.HasDeadline() {
-		query = t.countMisses
+		err = t.countMisses(ctx, r, group, &c)
+	} else {
+		err = t.countMessages(ctx, r, &c)
 	}
-	if err := query(ctx, r, &c); err != nil {
+	if err != nil {
 		c.noData = NoDataTrailDown
 		if ctx.Err() != nil {
 			c.noData = NoDataTooSlow

@@ -6,14 +6,12 @@ package deadline
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"strings"
+	"sort"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/tracing/trail"
-	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 // Reasons why a Result is unknown.
@@ -28,106 +26,69 @@ const (
 	NoMatch   = "ids-never-matched"   // the other topic has messages, but none has had one of the business IDs
 )
 
-// lookback is how far before a query's range the group's last activity is searched for, in microseconds.
-const lookback = int64(24 * time.Hour / time.Microsecond)
+// A Trail has the rows that the checks read.
+type Trail interface {
+	trail.Ledger
+	flows.IDSource
+	Coverage(ctx context.Context, fromMicros, toMicros int64) trail.Coverage
+}
+
+// A Query selects the messages of a step whose deadline is from FromMicros up to, but not including, ToMicros.
+// A message's deadline is WithinMicros after it was stored in the topic.
+type Query struct {
+	trail.FlowStep
+	FromMicros, ToMicros, WithinMicros int64
+	Examples                           int // the most examples to return
+}
+
+// stored returns the time in which the selected messages were stored.
+func (q *Query) stored() (fromMicros, toMicros int64) {
+	return q.FromMicros - q.WithinMicros, q.ToMicros - q.WithinMicros
+}
 
 // Result is the outcome of a check.
 type Result struct {
-	trail.Misses
-	Unknown string // why the counts must not be used; empty if they are exact
+	Unknown  string          // why the counts must not be used; empty if they are exact
+	Minutes  []Count         // in order, without the minutes that have no message
+	Examples []trail.Message // the latest messages that missed their deadline, newest first
 }
 
-// Consumed checks that a consumer group consumed the messages of q that its subscription accepts.
-func Consumed(ctx context.Context, t trail.Deadlines, q trail.DeadlineQuery, group string) (r Result, err error) {
-	start := q.FromMicros - q.WithinMicros
-	subscriptions, err := t.Subscriptions(ctx, q.Topic, group, start, q.ToMicros)
-	receiving := len(subscriptions) > 0
-	if err == nil && !receiving {
-		subscriptions, err = t.Subscriptions(ctx, q.Topic, group, start-lookback, start)
-	}
-	if err != nil {
-		return r, err
-	}
-	var known bool
-	if q.Tags, known = acceptedTags(subscriptions, q.Tags); !known {
-		return Result{Unknown: Filter}, nil
-	}
-	if r.Misses, err = t.Unconsumed(ctx, q, group); err != nil {
-		return r, err
-	}
-	switch total, missed := r.Sum(); {
-	case !complete(&r.Coverage):
-		r.Unknown = Gap
-	case r.Unchecked > 0:
-		r.Unknown = LiteTopic
-	case receiving && missed > 0 && missed == total:
-		var settles bool
-		if settles, err = t.Settles(ctx, q.Topic, group, start-lookback, time.Now().UnixMicro()); !settles {
-			r.Unknown = NoAcks
-		}
-	}
-	return r, err
+// A Count counts the messages whose deadline is in one minute.
+type Count struct {
+	AtMicros      int64 // start of the minute
+	Total, Missed uint64
 }
 
-// Matched checks that the keys or business IDs of the messages of q appeared in another topic.
-func Matched(ctx context.Context, t trail.Deadlines, q trail.DeadlineQuery, otherTopic string) (r Result, err error) {
-	if new(q.FollowUp(otherTopic)).ByID() {
-		r.Misses, err = unmatchedIDs(ctx, t, q, otherTopic)
-	} else {
-		r.Misses, err = t.Unmatched(ctx, q, otherTopic)
+// Sum returns the counts of all minutes together.
+func (r *Result) Sum() (total, missed uint64) {
+	for _, c := range r.Minutes {
+		total += c.Total
+		missed += c.Missed
 	}
-	if errors.Is(err, trail.ErrNoIDIndex) {
-		return Result{Unknown: NoIDs}, nil
-	}
-	hasNeverMatched := errors.Is(err, trail.ErrNeverFollowed)
-	if hasNeverMatched {
-		err = nil
-	}
-	switch total, missed := r.Sum(); {
-	case !complete(&r.Coverage):
-		r.Unknown = Gap
-	case r.Uncertain > missed: // a few uncertain messages must not silence an alert about many certain ones
-		r.Unknown = Unindexed
-	case hasNeverMatched:
-		r.Unknown = NoMatch
-	case total == 0 && r.Unchecked > 0 && len(q.Fields) > 0:
-		r.Unknown = NoIDs
-	case total == 0 && r.Unchecked > 0:
-		r.Unknown = NoKeys
-	}
-	return r, err
+	return total, missed
 }
 
-// complete reports whether c has all messages and acknowledgements, both of which come from the log.
-func complete(c *trail.Coverage) bool {
-	return c.Prove(trail.Need{Source: trail.SourceLog, FromMicros: c.FromMicros, ToMicros: c.ToMicros}).Holds()
+// count adds a message that was stored at a time. example is nil if it has met its deadline.
+func (r *Result) count(q *Query, storedMicros int64, example func() *trail.Message) {
+	const minute = int64(time.Minute / time.Microsecond)
+	start := (storedMicros + q.WithinMicros) / minute * minute
+	i := sort.Search(len(r.Minutes), func(i int) bool { return r.Minutes[i].AtMicros >= start })
+	if i == len(r.Minutes) || r.Minutes[i].AtMicros != start {
+		r.Minutes = slices.Insert(r.Minutes, i, Count{AtMicros: start})
+	}
+	r.Minutes[i].Total++
+	if example == nil {
+		return
+	}
+	r.Minutes[i].Missed++
+	newer := sort.Search(len(r.Examples), func(i int) bool { return r.Examples[i].AppendedMicros < storedMicros })
+	if newer < q.Examples {
+		r.Examples = slices.Insert(r.Examples, newer, *example())
+		r.Examples = r.Examples[:min(len(r.Examples), q.Examples)]
+	}
 }
 
-// acceptedTags returns those of the wanted tags that every subscription accepts. An empty list means all tags, in
-// the argument and in the result. known is false if a subscription is not a list of tags, or if no tag is left.
-func acceptedTags(subscriptions, wanted []string) (tags []string, known bool) {
-	tags = slices.Clone(wanted)
-	for _, s := range subscriptions {
-		all, byTag := fate.Accepts(s, "") // only * accepts a message without a tag
-		if !byTag {
-			return nil, false
-		}
-		if !all && len(wanted) == 0 {
-			broker, client := message.SplitFilters(s)
-			for tag := range strings.SplitSeq(broker+"||"+client, "||") {
-				tags = append(tags, strings.TrimSpace(tag))
-			}
-		}
-	}
-	if len(tags) == 0 {
-		return nil, true
-	}
-	tags = slices.DeleteFunc(tags, func(tag string) bool {
-		return slices.ContainsFunc(subscriptions, func(s string) bool {
-			accepts, _ := fate.Accepts(s, tag)
-			return !accepts
-		})
-	})
-	slices.Sort(tags)
-	return slices.Compact(tags), len(tags) > 0
+// complete reports whether c has all messages and acknowledgments until a time. Both come from the log.
+func complete(c trail.Coverage, toMicros int64) bool {
+	return c.Prove(trail.Need{Source: trail.SourceLog, FromMicros: c.FromMicros, ToMicros: toMicros}).Holds()
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -24,7 +25,7 @@ type BrokenStep struct {
 	From, To                    trail.FlowStep
 	Group                       string   // which performs it; empty if that is unknown
 	Candidates                  []string // the groups that may, if it is unknown
-	Fields, NextFields          []string // the business IDs that are followed, as in trail.FollowUp
+	Fields, NextFields          []string // the business IDs that are followed, as in followup.Expectation
 	SinceMicros, DetectedMicros int64
 	CountedMicros, LastMicros   int64   // the start of the counts, and the last faulty key
 	CheckedMicros               int64   // the end of the counts
@@ -185,7 +186,7 @@ func (r *Report) WithoutFlowsOf(hidden func(topic string, fields []string) bool)
 		if !f.isAboutStep() {
 			return false
 		}
-		earlier, later := trail.ParseFields(f.Values["idField"]), trail.ParseFields(f.Values["nextIdField"])
+		earlier, later := followup.ParseFields(f.Values["idField"]), followup.ParseFields(f.Values["nextIdField"])
 		// The field of an awaited step is not recorded, so either name counts there.
 		awaited := trail.ParseFlowStep(f.Values["awaits"]).Topic
 		return hidden(f.Topics[0], earlier) || hidden(trail.ParseFlowStep(f.Values["next"]).Topic, later) ||

@@ -4,9 +4,9 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -30,7 +30,7 @@ func ArrivalOf(ctx context.Context, source Source, l *Link, m *trail.Message, va
 	}
 	// The link describes the present, and an old message may be from before the step was deployed.
 	existed, f := false, l.FollowUp()
-	from, to := m.AppendedMicros-trail.FollowUpLead.Microseconds(), m.AppendedMicros+WatchedTime.Microseconds()
+	from, to := m.AppendedMicros-followup.Lead.Microseconds(), m.AppendedMicros+WatchedTime.Microseconds()
 	err = source.StepShapes(ctx, from, to, []string{l.To.Topic}, func(shape *trail.StepShape) { existed = existed || l.To.Has(&shape.Message) })
 	if err != nil || !existed {
 		return Arrived, err
@@ -40,8 +40,9 @@ func ArrivalOf(ctx context.Context, source Source, l *Link, m *trail.Message, va
 		return MayBeUnseen, err
 	}
 	u, err := CountUnindexed(ctx, source, l.From, &f, Period{m.AppendedMicros, math.MaxInt64}, 1)
-	periods := withoutGaps([]Period{{m.AppendedMicros, nowMicros}}, &coverage)
-	if m.AppendedMicros <= u.UntilMicros || watchedUntil(periods, m.AppendedMicros) < nowMicros-trail.UsualLag.Microseconds() {
+	wait := followup.Wait{NowMicros: nowMicros, Gaps: followup.GapsIn(&coverage), AcceptsLate: true}
+	u.AddTo(&wait.Gaps)
+	if wait.StateOf(m.AppendedMicros) == followup.Unknown {
 		return MayBeUnseen, err
 	}
 	return NotArrived, err
@@ -49,39 +50,21 @@ func ArrivalOf(ctx context.Context, source Source, l *Link, m *trail.Message, va
 
 // absentValues returns the values of a message that have no follow-up, if they include value or are all that the link follows.
 func absentValues(ctx context.Context, source Source, l *Link, m *trail.Message, value string) (absent []Absent, err error) {
-	q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: m.AppendedMicros, ToMicros: m.AppendedMicros + time.Millisecond.Microseconds()}
-	hasher, expected := source.IDHasher(), 0
-	isValue := func(left *trail.Message) bool { return !l.Mixed && slices.Contains(left.Keys, value) }
-	switch {
-	case l.byID() && hasher == nil:
+	hasher := source.IDHasher()
+	if l.byID() && hasher == nil {
 		return nil, nil
-	case l.byID():
-		values := q.Expected(m, hasher)
-		expected, q.Hashes = len(values), map[int64]bool{hasher.Hash(value): true}
-		for _, v := range values {
-			q.Hashes[v.Hash] = true
-		}
-		isValue = func(left *trail.Message) bool {
-			return slices.Contains(left.Keys, value) || slices.Contains(left.IDs.Hashes, hasher.Hash(value))
-		}
-	case l.ByTrace:
-		expected, q.Keys = 1, []string{m.TraceIn}
-	default:
-		q.Keys = slices.DeleteFunc(slices.Clone(m.Keys), func(key string) bool { return !strings.HasPrefix(key, l.KeyPrefix) })
-		if expected = len(q.Keys); expected == 0 {
-			return nil, nil
-		}
 	}
-	err = source.Unfollowed(ctx, q, func(left *trail.Message) error {
-		isWhollyLeft := len(left.Keys)+len(left.IDs.Hashes) == expected
-		if left.ID != m.ID || !isValue(left) && !isWhollyLeft {
-			return nil
+	isValue := func(v followup.Value) bool {
+		if l.byID() {
+			return v.Hash == hasher.Hash(value)
 		}
-		for _, key := range left.Keys {
-			absent = append(absent, Absent{Key: key, StoredMicros: m.AppendedMicros})
-		}
-		for _, hash := range left.IDs.Hashes {
-			absent = append(absent, Absent{Hash: hash, StoredMicros: m.AppendedMicros})
+		return !l.Mixed && v.Key == value
+	}
+	join := l.join(Period{m.AppendedMicros, m.AppendedMicros + time.Millisecond.Microseconds()})
+	join.SkipsArrived = false // a millisecond has too few messages for that to pay
+	err = join.Run(ctx, source, func(c *followup.Case) error {
+		if c.ID == m.ID && (len(c.Missing) == c.Expected || slices.ContainsFunc(c.Missing, isValue)) {
+			absent = append(absent, AbsentOf(c)...)
 		}
 		return nil
 	})

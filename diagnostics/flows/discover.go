@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -27,9 +28,9 @@ type Link struct {
 	// Predecessors lists the other steps that nearly every key passes before it reaches To, except those that lead to From.
 	// To may wait for them.
 	Predecessors []trail.FlowStep
-	// Fields and NextFields are as in trail.FollowUp. Both are empty unless business IDs are followed.
+	// Fields and NextFields are as in followup.Expectation. Both are empty unless business IDs are followed.
 	Fields, NextFields []string
-	// Changes is as in trail.FollowUp. KeyForms has the prefixes of the keys that a change relates to business IDs.
+	// Changes is as in followup.Expectation. KeyForms has the prefixes of the keys that a change relates to business IDs.
 	Changes  trail.PrefixChanges `json:",omitempty"`
 	KeyForms []string            `json:",omitempty"`
 
@@ -48,9 +49,15 @@ func (l *Link) family() family {
 }
 
 // FollowUp returns where a key must appear so that it has not stopped.
-func (l *Link) FollowUp() trail.FollowUp {
-	return trail.FollowUp{In: append([]trail.FlowStep{l.To}, l.Alternatives...), KeyPrefix: l.KeyPrefix, ByTrace: l.ByTrace,
+func (l *Link) FollowUp() followup.Expectation {
+	return followup.Expectation{In: append([]trail.FlowStep{l.To}, l.Alternatives...), KeyPrefix: l.KeyPrefix, ByTrace: l.ByTrace,
 		Fields: l.Fields, NextFields: l.NextFields, Changes: l.Changes}
+}
+
+// join returns the search for the follow-ups of the messages that entered the link in a period.
+func (l *Link) join(p Period) *followup.Join {
+	return &followup.Join{Step: l.From, Expectation: l.FollowUp(), FromMicros: p.FromMicros, ToMicros: p.ToMicros,
+		AcceptsUndelivered: true, SkipsArrived: true}
 }
 
 // discover sets the links.
@@ -184,8 +191,8 @@ func (s *Survey) leavesKeysBehind(x *index, c *candidate) bool {
 // message has several keys in that identity, of which the later message has only one.
 func (s *Survey) positionOfKey(c *candidate, p pair) int {
 	fields, prefix := s.identities[c.identity-1].in(c.from.Topic)
-	values, later := s.expected(&trail.FollowUp{Fields: fields, KeyPrefix: prefix}, p.earlier.values.message()), s.identityNames(p.later)
-	passed := slices.DeleteFunc(slices.Clone(values), func(v trail.Value) bool { return !slices.Contains(later, idName(c.family, v.Hash)) })
+	values, later := s.expected(&followup.Expectation{Fields: fields, KeyPrefix: prefix}, p.earlier.values.message()), s.identityNames(p.later)
+	passed := slices.DeleteFunc(slices.Clone(values), func(v followup.Value) bool { return !slices.Contains(later, idName(c.family, v.Hash)) })
 	if len(values) < 2 || len(values) > maxKeysOfCase || len(passed) != 1 {
 		return 0
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -59,7 +60,7 @@ type timeline struct {
 }
 
 // timelineOf returns the timeline of the link between from and the steps of f. history may also have messages of other steps.
-func timelineOf(history shapes, from trail.FlowStep, f *trail.FollowUp) *timeline {
+func timelineOf(history shapes, from trail.FlowStep, f *followup.Expectation) *timeline {
 	own := maps.Clone(history)
 	maps.DeleteFunc(own, func(_ shapeKey, shape *trail.StepShape) bool {
 		return !from.Has(&shape.Message) && !f.IsNext(&shape.Message)
@@ -90,7 +91,7 @@ func timelineOf(history shapes, from trail.FlowStep, f *trail.FollowUp) *timelin
 }
 
 // kindOf returns the kind in which a message counts, or nil. A kind without the field is created under name when it first occurs.
-func (t *timeline) kindOf(m *trail.Message, name string, f *trail.FollowUp) *kind {
+func (t *timeline) kindOf(m *trail.Message, name string, f *followup.Expectation) *kind {
 	var fieldless map[string]*kind
 	switch {
 	case f.IsNext(m) && !f.CarriesField(m) && !f.MayCarryMore(m): // even a scheduled one may be a follow-up, and so casts doubt
@@ -165,7 +166,7 @@ func (t *timeline) hasLostField(name string) bool {
 
 // suspects returns the kinds of later messages without the field that may have followed up the missing IDs, each with the time until
 // which it may have. A few stray messages are no suspects if far more IDs are missing.
-func (t *timeline) suspects(f *trail.FollowUp, missing int) map[string]int64 {
+func (t *timeline) suspects(f *followup.Expectation, missing int) map[string]int64 {
 	certain, possible, unexplained := map[string]int64{}, map[string]int64{}, 0.0
 	if missing == 0 {
 		return certain

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -47,14 +48,14 @@ func TestFollowUpsWithoutTheField(t *testing.T) {
 
 		// A user abbreviates the first field, and leaves out the second.
 		from, p := trail.FlowStep{Topic: "a"}, Period{stops[0].StoredMicros, math.MaxInt64}
-		f, _, _ := WithIndexedNames(t.Context(), w, from, trail.FollowUp{In: []trail.FlowStep{{Topic: "b"}}, Fields: []string{"apply_no"}}, p)
+		f, _, _ := WithIndexedNames(t.Context(), w, from, followup.Expectation{In: []trail.FlowStep{{Topic: "b"}}, Fields: []string{"apply_no"}}, p)
 		f, err = WithMatchedFields(t.Context(), w, from, f, p)
 		u, _ := CountUnindexed(t.Context(), w, from, &f, p, len(stops))
 		if err != nil || u.FieldlessUntil() < stops[len(stops)-1].StoredMicros != c.wantStopped {
 			t.Errorf("%s: got %+v for %+v: %v", name, u, f, err)
 		}
 		f.Fields = []string{"userId"}
-		if _, err := WithMatchedFields(t.Context(), w, from, f, p); !errors.Is(err, trail.ErrNeverFollowed) {
+		if _, err := WithMatchedFields(t.Context(), w, from, f, p); !errors.Is(err, followup.ErrNeverFollowed) {
 			t.Errorf("%s: a wrong field has matched: %v", name, err)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/trailtest"
 )
 
 const (
@@ -103,23 +104,8 @@ func (w *world) Redeliveries(_ context.Context, from, to int64, _ []string, visi
 	return nil
 }
 
-func (w *world) Unfollowed(_ context.Context, q trail.UnfollowedQuery, visit func(*trail.Message) error) error {
-	if q.ByID() {
-		return w.unfollowedIDs(&q, visit)
-	}
-	followed := map[string]bool{}
-	for _, m := range w.messages {
-		for _, key := range m.Keys {
-			followed[key] = followed[key] || q.IsNext(&m)
-		}
-	}
-	return w.between(q.FromMicros, q.ToMicros, []string{q.Step.Topic}, func(m *trail.Message) error {
-		m.Keys = slices.DeleteFunc(slices.Clone(m.Keys), func(key string) bool { return followed[key] })
-		if len(m.Keys) == 0 {
-			return nil
-		}
-		return visit(m)
-	})
+func (w *world) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
+	return trailtest.ScanSteps(w.messages, q, visit)
 }
 
 func (w *world) judge(_ context.Context, _, _ string, _ Period, messages []reconcile.Stored) ([]reconcile.Outcome, error) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -98,7 +99,7 @@ type Row struct {
 	EvidenceText string `json:"evidenceText"`
 
 	link    *Link
-	pace    Pace
+	pace    followup.Pace
 	missing []passage
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -31,7 +32,7 @@ const (
 
 // A History summarizes a sample of one link up to the present. It decides whether a replay is safe.
 type History struct {
-	Pace
+	followup.Pace
 	Habit      Habit
 	Share      float64 // that has arrived while the link did best
 	FromMicros int64   // when the oldest sampled key was stored
@@ -55,7 +56,7 @@ type queue struct {
 }
 
 // LinkOf returns the link that a follow-up describes.
-func LinkOf(from trail.FlowStep, f trail.FollowUp, group string) *Link {
+func LinkOf(from trail.FlowStep, f followup.Expectation, group string) *Link {
 	l := &Link{From: from, To: f.In[0], Alternatives: f.In[1:], KeyPrefix: f.KeyPrefix, ByTrace: f.ByTrace, Fields: f.Fields,
 		NextFields: f.NextFields, Changes: f.Changes, Group: group}
 	if f.ByID() && len(l.Fields) == 0 {
@@ -66,7 +67,7 @@ func LinkOf(from trail.FlowStep, f trail.FollowUp, group string) *Link {
 
 // ReadHistory returns the history of a link whose keys in a period are in question.
 func ReadHistory(ctx context.Context, source Source, l *Link, asked Period, nowMicros int64) (*History, error) {
-	start := asked.FromMicros - trail.FollowUpLead.Microseconds()
+	start := asked.FromMicros - followup.Lead.Microseconds()
 	s, err := readLink(ctx, source, l, Period{start, nowMicros})
 	if err != nil {
 		return nil, err
@@ -81,7 +82,7 @@ func ReadHistory(ctx context.Context, source Source, l *Link, asked Period, nowM
 	if !isUsualRun(len(judged)-len(overtaken), overtaken) {
 		h.StillSinceMicros = h.newestMicros
 	}
-	if m.oneIn > 1 && !h.isQueued(nowMicros) && nowMicros-start > maxPaceRange.Microseconds() {
+	if m.oneIn > 1 && h.LateFromMicros == 0 && nowMicros-start > maxPaceRange.Microseconds() {
 		if s, err = readLink(ctx, source, l, Period{nowMicros - WatchedTime.Microseconds(), nowMicros}); err != nil {
 			return nil, err
 		}

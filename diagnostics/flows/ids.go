@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -158,7 +159,7 @@ func (x *idSample) add(m *trail.Message) error {
 		known.AppendedMicros = min(known.AppendedMicros, m.AppendedMicros)
 		return nil
 	}
-	f := trail.FollowUp{NextFields: append(slices.Clip(x.fields[topic]), trail.KeyField)}
+	f := followup.Expectation{NextFields: append(slices.Clip(x.fields[topic]), trail.KeyField)}
 	for _, hash := range f.Carried(nil, m, x.hasher) {
 		if r := (repeat{trail.FlowStep{Topic: m.Topic, Tag: m.Tag}, hash}); isSampled(hash, x.oneIn[topic]) && x.repeats[r] < maxRepeats {
 			x.repeats[r]++
@@ -206,7 +207,7 @@ func (s *Survey) identityNames(m *seen) (names []name) {
 		if len(fields) == 0 {
 			continue
 		}
-		for _, v := range s.expected(&trail.FollowUp{Fields: fields, KeyPrefix: prefix}, m.values.message()) {
+		for _, v := range s.expected(&followup.Expectation{Fields: fields, KeyPrefix: prefix}, m.values.message()) {
 			names = append(names, idName(family{identity: i + 1}, s.forms.first(v.Hash)))
 		}
 	}
@@ -214,8 +215,8 @@ func (s *Survey) identityNames(m *seen) (names []name) {
 }
 
 // expected is like f.Expected, and also leaves out the keys of other families that match the prefix.
-func (s *Survey) expected(f *trail.FollowUp, m *trail.Message) []trail.Value {
-	return slices.DeleteFunc(f.Expected(m, s.hasher), func(v trail.Value) bool { return v.Key != "" && s.familyOf(v.Key).prefix != f.KeyPrefix })
+func (s *Survey) expected(f *followup.Expectation, m *trail.Message) []followup.Value {
+	return slices.DeleteFunc(f.Expected(m, s.hasher), func(v followup.Value) bool { return v.Key != "" && s.familyOf(v.Key).prefix != f.KeyPrefix })
 }
 
 // isInIdentity reports whether a topic's keys of one family are followed as part of an identity.
@@ -223,27 +224,6 @@ func (s *Survey) isInIdentity(topic string, f family) bool {
 	return slices.ContainsFunc(s.identities, func(id *identity) bool {
 		return id.has(func(p *profile) bool { return p.column == column{topic, trail.KeyField, f.prefix} })
 	})
-}
-
-// linkNames returns the function that gives messages their names on a link by business IDs.
-func (s *Survey) linkNames(l *Link) func(*seen) []name {
-	f := l.FollowUp()
-	return func(m *seen) (names []name) {
-		switch {
-		case m.values == nil:
-		case has(l.From, m):
-			for _, v := range s.expected(&f, m.values.message()) {
-				if l.position == 0 || slices.Index(m.values.keys, v.Key)+1 == l.position {
-					names = append(names, idName(l.family(), v.Hash))
-				}
-			}
-		case f.IsNext(&m.Message):
-			for _, hash := range f.Carried(nil, m.values.message(), s.hasher) {
-				names = append(names, idName(l.family(), hash))
-			}
-		}
-		return names
-	}
 }
 
 // setFields describes a link of an identity by its fields, unless all of its steps use keys.

@@ -84,21 +84,6 @@ func (w *world) StepShapes(_ context.Context, from, to int64, topics []string, v
 	})
 }
 
-func (w *world) unfollowedIDs(q *trail.UnfollowedQuery, visit func(*trail.Message) error) error {
-	followed := map[int64]bool{}
-	for _, m := range w.messages {
-		for _, hash := range q.Carried(nil, &m, testHasher) {
-			followed[hash] = followed[hash] || q.IsNext(&m)
-		}
-	}
-	return w.between(q.FromMicros, q.ToMicros, []string{q.Step.Topic}, func(m *trail.Message) error {
-		if slices.ContainsFunc(q.Expected(m, testHasher), func(v trail.Value) bool { return !followed[v.Hash] }) {
-			return visit(m)
-		}
-		return nil
-	})
-}
-
 func (w *world) uuid() string {
 	return fmt.Sprintf("%08x-%04x-4%03x", w.Uint32(), w.IntN(1<<16), w.IntN(1<<12))
 }

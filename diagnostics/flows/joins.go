@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 )
 
 // A step that waits for two others rightly sends nothing while one of them is missing. So does one whose arrow skips a step. This
@@ -21,10 +21,13 @@ func (s *Survey) markBlocked(ctx context.Context, l *Link, stops []Stop) error {
 		if len(absent) == 0 {
 			break
 		}
-		lacking, p := map[string]bool{}, periodOf(absent)
-		q := trail.UnfollowedQuery{Step: l.From, FollowUp: other.FollowUp(), FromMicros: p.FromMicros, ToMicros: p.ToMicros}
-		err := s.source.Unfollowed(ctx, q, func(m *trail.Message) error {
-			lacking[m.ID] = true
+		lacking := map[string]bool{}
+		join := other.join(periodOf(absent))
+		join.Step = l.From
+		err := join.Run(ctx, s.source, func(c *followup.Case) error {
+			if len(c.Missing) > 0 {
+				lacking[c.ID] = true
+			}
 			return nil
 		})
 		if err != nil {

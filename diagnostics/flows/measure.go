@@ -3,6 +3,7 @@ package flows
 import (
 	"slices"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -36,7 +37,7 @@ type measurement struct {
 	passages    []passage
 	oneIn       uint64
 	median, p99 int64
-	Pace
+	followup.Pace
 	unindexed   Unindexed
 	lastUnknown int64 // the time of the last passage in the state unindexed
 }
@@ -52,7 +53,7 @@ func has(step trail.FlowStep, m *seen) bool {
 	return m.Topic == step.Topic && (step.Tag == "" || m.Tag == step.Tag)
 }
 
-// measure follows each sampled key of a link's earlier step. Like trail.Flows.Unfollowed, it accepts a follow-up at any time, unless the
+// measure follows each sampled key of a link's earlier step. Like a followup.Join, it accepts a follow-up at any time, unless the
 // keys are reused. The caller must not change the result.
 func (s *Survey) measure(l *Link) *measurement {
 	if known := s.measured[l]; known != nil {
@@ -104,44 +105,80 @@ func (s *Survey) measure(l *Link) *measurement {
 
 // linkIndex returns the index in which a link is measured. It depends only on the link's description, which may come from an earlier survey.
 func (s *Survey) linkIndex(l *Link, oneIn uint64) *index {
+	if !l.byID() && !l.changesPrefix() { // every such link gives a message the same names, so they share an index
+		return s.keyIndex(oneIn)
+	}
+	f := l.FollowUp()
+	return s.newIndex(oneIn, func(m *seen) []name {
+		switch {
+		case has(l.From, m):
+			return s.expectedNames(l, &f, m, oneIn)
+		case f.IsNext(&m.Message):
+			return s.carriedNames(l, &f, m)
+		}
+		return nil
+	})
+}
+
+// expectedNames returns the names of the values that a link follows in a message of its earlier step.
+func (s *Survey) expectedNames(l *Link, f *followup.Expectation, m *seen, oneIn uint64) (names []name) {
+	if !l.byID() {
+		// The forms of a key with a short number are not sampled together, so its follow-up may be outside the sample.
+		isUnsampled := func(key string) bool { return trail.SampleHash(key)%oneIn != 0 }
+		return slices.DeleteFunc(s.keyNames(m), func(n name) bool { return slices.ContainsFunc(l.Changes.Later(n.text), isUnsampled) })
+	}
+	if m.values == nil {
+		return nil
+	}
+	for _, v := range s.expected(f, m.values.message()) {
+		if l.position == 0 || slices.Index(m.values.keys, v.Key)+1 == l.position {
+			names = append(names, l.nameOf(v))
+		}
+	}
+	return names
+}
+
+// carriedNames returns the names of the values that a message of a link's later step follows up.
+func (s *Survey) carriedNames(l *Link, f *followup.Expectation, m *seen) (names []name) {
+	switch {
+	case l.byID() && m.values != nil:
+		for _, hash := range f.Carried(nil, m.values.message(), s.hasher) {
+			names = append(names, l.nameOf(followup.Value{Hash: hash}))
+		}
+	case !l.byID() && !m.onlyByID:
+		for _, key := range f.CarriedKeys(&m.Message) {
+			names = append(names, name{family: s.familyOf(key), text: key})
+		}
+	}
+	return names
+}
+
+// nameOf returns the name of a value on the link.
+func (l *Link) nameOf(v followup.Value) name {
 	if l.byID() {
-		return s.newIndex(oneIn, s.linkNames(l))
+		return idName(l.family(), v.Hash)
 	}
-	if l.changesPrefix() {
-		return s.newIndex(oneIn, s.changedKeyNames(l, oneIn))
-	}
-	return s.keyIndex(oneIn)
+	return name{family: l.family(), text: v.Key}
 }
 
 // undeliveredKeys returns the texts of the names of the scheduled and half messages for a link's later steps.
 func (s *Survey) undeliveredKeys(l *Link) map[string]bool {
-	keys, steps := map[string]bool{}, l.FollowUp().In
+	keys, f := map[string]bool{}, l.FollowUp()
 	for _, m := range s.undelivered {
-		if slices.ContainsFunc(steps, func(step trail.FlowStep) bool { return has(step, m) }) {
-			for _, key := range append(carriedKeys(l.Changes, m.Keys), m.TraceIn) {
-				keys[key] = true
-			}
-			if l.byID() {
-				for _, n := range s.linkNames(l)(m) {
-					keys[n.text] = true
-				}
-			}
+		if !f.IsNext(&m.Message) {
+			continue
+		}
+		for _, n := range s.carriedNames(l, &f, m) {
+			keys[n.text] = true
 		}
 	}
 	return keys
 }
 
-// lateness returns the state of a key that has no follow-up.
-func (s *Survey) lateness(at int64, pace Pace) state {
-	switch {
-	case at+pace.UsualMicros > s.q.NowMicros:
-		return underway
-	case pace.isQueued(at):
-		return late
-	case at+pace.UsualMicros > watchedUntil(s.Periods, at):
-		return unwatched
-	}
-	return missing
+// lateness returns the state of a sampled key that has no follow-up.
+func (s *Survey) lateness(at int64, pace followup.Pace) state {
+	states := [...]state{followup.Underway: underway, followup.Queued: late, followup.Unknown: unwatched, followup.Overdue: missing}
+	return states[followup.Wait{Pace: pace, NowMicros: s.q.NowMicros, Gaps: s.unread}.StateOf(at)]
 }
 
 func (x *index) follow(l *Link, m *seen, n name) passage {

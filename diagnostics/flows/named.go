@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -16,7 +17,7 @@ import (
 
 // WithIndexedNames returns f with the full names that its fields have in a time range, such as data.orderId for orderId. If a name
 // fits several fields of the earlier step, it means the outermost. hasLater reports whether the later steps have any message.
-func WithIndexedNames(ctx context.Context, source trail.Flows, from trail.FlowStep, f trail.FollowUp, p Period) (_ trail.FollowUp, hasLater bool, err error) {
+func WithIndexedNames(ctx context.Context, source trail.Flows, from trail.FlowStep, f followup.Expectation, p Period) (_ followup.Expectation, hasLater bool, err error) {
 	earlier, later := map[string]bool{}, map[string]bool{}
 	err = source.StepShapes(ctx, p.FromMicros, p.ToMicros, topicsOf(from, &f), func(shape *trail.StepShape) {
 		var fields map[string]bool
@@ -52,16 +53,16 @@ func fullNames(names []string, indexed map[string]bool, onlyOutermost bool) (all
 // An IDSource has the keys and business IDs of messages.
 type IDSource interface {
 	trail.Flows
-	IDHasher() *trail.IDHasher
+	followup.Source
 }
 
 // maxMatched limits the messages of a topic that WithMatchedFields samples.
 const maxMatched = 20_000
 
 // WithMatchedFields returns f with the later fields in which the earlier step's values have appeared, during a time range or the hour
-// before it. If none has and the topics are quiet, it searches the day before. It returns trail.ErrNeverFollowed if there are none.
-func WithMatchedFields(ctx context.Context, source IDSource, from trail.FlowStep, f trail.FollowUp, p Period) (trail.FollowUp, error) {
-	for _, lead := range []time.Duration{trail.FollowUpLead, maxFollowOn} {
+// before it. If none has and the topics are quiet, it searches the day before. It returns followup.ErrNeverFollowed if there are none.
+func WithMatchedFields(ctx context.Context, source IDSource, from trail.FlowStep, f followup.Expectation, p Period) (followup.Expectation, error) {
+	for _, lead := range []time.Duration{followup.Lead, maxFollowOn} {
 		searched := Period{p.FromMicros - lead.Microseconds(), p.ToMicros}
 		stored, err := source.CountStored(ctx, searched.FromMicros, searched.ToMicros)
 		if err != nil {
@@ -87,11 +88,11 @@ func WithMatchedFields(ctx context.Context, source IDSource, from trail.FlowStep
 			break
 		}
 	}
-	return f, trail.ErrNeverFollowed
+	return f, followup.ErrNeverFollowed
 }
 
 // countMatches counts the sampled values of the earlier step that each field of the later steps has.
-func countMatches(ctx context.Context, source IDSource, from trail.FlowStep, f *trail.FollowUp, p Period, oneIn uint64) (map[string]int, error) {
+func countMatches(ctx context.Context, source IDSource, from trail.FlowStep, f *followup.Expectation, p Period, oneIn uint64) (map[string]int, error) {
 	h, expected, matches := source.IDHasher(), map[int64]bool{}, map[string]int{}
 	read := func(topics []string, withKeys bool, visit func(*trail.Message)) error {
 		q := trail.IDSample{FromMicros: p.FromMicros, ToMicros: p.ToMicros, OneIn: map[string]uint64{}, Brief: true}

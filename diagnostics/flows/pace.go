@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -21,23 +22,6 @@ const (
 	// At least one in lateOneIn of the keys around the head must be late. Fewer are stragglers, which hold up no other key.
 	lateOneIn = 20
 )
-
-// A Pace holds the current delays of a link's keys.
-type Pace struct {
-	UsualMicros int64 `json:"usualMicros"` // the time that every key is given
-	// LateFromMicros is 0 unless late keys are still arriving. The keys that were stored since then may be queued behind those.
-	LateFromMicros int64 `json:"lateFromMicros"`
-	DelayMicros    int64 `json:"delayMicros"` // how long the last of the late keys took
-}
-
-// IsUnderway reports whether a key may still arrive by itself.
-func (p Pace) IsUnderway(storedMicros, nowMicros int64) bool {
-	return storedMicros+p.UsualMicros > nowMicros || p.isQueued(storedMicros)
-}
-
-func (p Pace) isQueued(storedMicros int64) bool {
-	return p.LateFromMicros > 0 && storedMicros >= p.LateFromMicros
-}
 
 func (p passage) arrivalMicros() int64 { return p.AppendedMicros + p.took }
 
@@ -92,8 +76,8 @@ func isLongRun(run []passage) bool {
 }
 
 // paceOf returns the pace of the keys that have arrived after a single delivery, which must be in the order of storing.
-func paceOf(arrived []passage, usualMicros, nowMicros int64) Pace {
-	pace := Pace{UsualMicros: usualMicros}
+func paceOf(arrived []passage, usualMicros, nowMicros int64) followup.Pace {
+	pace := followup.Pace{UsualMicros: usualMicros}
 	if len(arrived) == 0 {
 		return pace
 	}

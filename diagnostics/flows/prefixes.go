@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -126,9 +127,8 @@ func (s *Survey) keepsForm(c *candidate, p pair) bool {
 	if c.identity == 0 {
 		return slices.ContainsFunc(p.earlier.Keys, func(key string) bool { return s.forms.firstKey(key) == p.key && slices.Contains(p.later.Keys, key) })
 	}
-	anywhere := new(trail.FollowUp)
-	later := anywhere.Carried(nil, p.later.values.message(), s.hasher)
-	return slices.ContainsFunc(anywhere.Carried(nil, p.earlier.values.message(), s.hasher), func(hash int64) bool {
+	later := followup.AllOf(p.later.values.message(), s.hasher)
+	return slices.ContainsFunc(followup.AllOf(p.earlier.values.message(), s.hasher), func(hash int64) bool {
 		return slices.Contains(later, hash) && idName(c.family, s.forms.first(hash)).text == p.key
 	})
 }
@@ -218,31 +218,4 @@ func (s *Survey) unusedChanges() map[changeBetween]bool {
 		}
 	}
 	return unused
-}
-
-// changedKeyNames returns the function that names the messages of a link by keys that changes prefixes.
-func (s *Survey) changedKeyNames(l *Link, oneIn uint64) func(*seen) []name {
-	f := l.FollowUp()
-	isUnsampled := func(key string) bool { return trail.SampleHash(key)%oneIn != 0 }
-	return func(m *seen) (names []name) {
-		switch {
-		case has(l.From, m):
-			// The forms of a key with a short number are not sampled together, so its follow-up may be outside the sample.
-			return slices.DeleteFunc(s.keyNames(m), func(n name) bool { return slices.ContainsFunc(l.Changes.Later(n.text), isUnsampled) })
-		case f.IsNext(&m.Message) && !m.onlyByID:
-			for _, key := range carriedKeys(l.Changes, m.Keys) {
-				names = append(names, name{family: s.familyOf(key), text: key})
-			}
-		}
-		return names
-	}
-}
-
-// carriedKeys returns the keys of a later step's message, and the other forms that they can have had.
-func carriedKeys(changes trail.PrefixChanges, keys []string) []string {
-	all := slices.Clip(keys)
-	for _, key := range keys {
-		all = append(all, changes.Earlier(key)...)
-	}
-	return all
 }

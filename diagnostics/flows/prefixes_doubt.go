@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -28,6 +29,14 @@ type Absent struct {
 	StoredMicros int64
 }
 
+// AbsentOf returns the missing values of a case.
+func AbsentOf(c *followup.Case) (all []Absent) {
+	for _, v := range c.Missing {
+		all = append(all, Absent{v.Key, v.Hash, c.StoredMicros})
+	}
+	return all
+}
+
 // An otherForm is a later step's message that has the stem of an absent value.
 type otherForm struct {
 	hashes   []int64  // of the values with that stem which it follows up
@@ -37,7 +46,7 @@ type otherForm struct {
 
 // MayHaveChangedForm reports for each value whether it may have reached a later step with a prefix that f does not list. The earlier
 // step's keys since fromMicros explain the later messages that resemble a value, such as those of a replay.
-func MayHaveChangedForm(ctx context.Context, source IDSource, from trail.FlowStep, f trail.FollowUp, fromMicros int64, values []Absent) ([]bool, error) {
+func MayHaveChangedForm(ctx context.Context, source IDSource, from trail.FlowStep, f followup.Expectation, fromMicros int64, values []Absent) ([]bool, error) {
 	inDoubt := make([]bool, len(values))
 	if f.ByTrace || len(values) == 0 {
 		return inDoubt, nil
@@ -84,7 +93,7 @@ func countForms(all []otherForm) int {
 type formSearch struct {
 	source IDSource
 	from   trail.FlowStep
-	f      *trail.FollowUp
+	f      *followup.Expectation
 	hasher *trail.IDHasher
 
 	values []Absent // each has its hash
@@ -93,7 +102,7 @@ type formSearch struct {
 	query  trail.IDSample // without topics
 }
 
-func newFormSearch(source IDSource, from trail.FlowStep, f *trail.FollowUp, h *trail.IDHasher, values []Absent) *formSearch {
+func newFormSearch(source IDSource, from trail.FlowStep, f *followup.Expectation, h *trail.IDHasher, values []Absent) *formSearch {
 	s := &formSearch{source: source, from: from, f: f, hasher: h, values: slices.Clone(values), stems: map[int64]bool{}, ends: keyEnds{}}
 	// The store must not receive the keyed hash of a key, so it cannot select the forms if business IDs are involved.
 	s.query = trail.IDSample{FromMicros: math.MaxInt64, ToMicros: cmp.Or(f.UntilMicros, math.MaxInt64), All: f.ByID(), Brief: true}
@@ -105,7 +114,7 @@ func newFormSearch(source IDSource, from trail.FlowStep, f *trail.FollowUp, h *t
 			s.ends.add(v)
 		}
 		s.stems[v.Hash&trail.StemMask] = true
-		s.query.FromMicros = min(s.query.FromMicros, v.StoredMicros-trail.FollowUpLead.Microseconds())
+		s.query.FromMicros = min(s.query.FromMicros, v.StoredMicros-followup.Lead.Microseconds())
 	}
 	return s
 }
@@ -117,12 +126,7 @@ func (s *formSearch) read(ctx context.Context, steps []trail.FlowStep, fromMicro
 	for _, step := range steps {
 		q.OneIn[step.Topic] = 1
 	}
-	return s.source.SampleIDs(ctx, q, func(m *trail.Message) error {
-		if !s.f.ByID() { // the link follows only keys, and FollowUp.Carried would count the business IDs too
-			m.IDs = trail.IDSet{}
-		}
-		return visit(m)
-	})
+	return s.source.SampleIDs(ctx, q, visit)
 }
 
 // readLater returns the later steps' messages that resemble an absent value, by that value's stem.
@@ -151,13 +155,15 @@ func (s *formSearch) readEarlier(ctx context.Context, later map[int64][]otherFor
 			}
 		}
 	}
-	var asStored trail.FollowUp // without fields or changes, it carries every key and ID of a message as it is
-	start := min(s.query.FromMicros, fromMicros-trail.FollowUpLead.Microseconds())
+	start := min(s.query.FromMicros, fromMicros-followup.Lead.Microseconds())
 	err := s.read(ctx, []trail.FlowStep{s.from}, start, func(m *trail.Message) error {
 		if !s.from.Has(m) || s.f.IsNext(m) { // if the steps share a topic, a later message must not explain itself
 			return nil
 		}
-		for _, hash := range asStored.Carried(nil, m, s.hasher) {
+		if !s.f.ByID() { // the hashes of business IDs are not comparable to those of keys then
+			m.IDs = trail.IDSet{}
+		}
+		for _, hash := range followup.AllOf(m, s.hasher) {
 			if _, isWanted := found[hash]; isWanted && isFollowedKind(m, hash, s.f, s.hasher) {
 				found[hash] = true
 			}
@@ -168,12 +174,12 @@ func (s *formSearch) readEarlier(ctx context.Context, later map[int64][]otherFor
 }
 
 // isFollowedKind reports whether an earlier step's message has a value as a key or in a followed field.
-func isFollowedKind(m *trail.Message, hash int64, f *trail.FollowUp, h *trail.IDHasher) bool {
-	return m.IDs.FieldOf(hash) == "" || slices.ContainsFunc(f.Expected(m, h), func(v trail.Value) bool { return v.Hash == hash })
+func isFollowedKind(m *trail.Message, hash int64, f *followup.Expectation, h *trail.IDHasher) bool {
+	return m.IDs.FieldOf(hash) == "" || slices.ContainsFunc(f.Expected(m, h), func(v followup.Value) bool { return v.Hash == hash })
 }
 
 // addOtherForms adds a later step's message under each of some stems that it has, and returns their number.
-func addOtherForms(later map[int64][]otherForm, stems map[int64]bool, m *trail.Message, f *trail.FollowUp, h *trail.IDHasher) int {
+func addOtherForms(later map[int64][]otherForm, stems map[int64]bool, m *trail.Message, f *followup.Expectation, h *trail.IDHasher) int {
 	byStem := map[int64][]int64{}
 	for _, hash := range f.Carried(nil, m, h) {
 		if stem := hash & trail.StemMask; stems[stem] {
@@ -181,7 +187,7 @@ func addOtherForms(later map[int64][]otherForm, stems map[int64]bool, m *trail.M
 		}
 	}
 	for stem, hashes := range byStem {
-		later[stem] = append(later[stem], otherForm{hashes, carriedKeys(f.Changes, m.Keys), m.AppendedMicros})
+		later[stem] = append(later[stem], otherForm{hashes, f.CarriedKeys(m), m.AppendedMicros})
 	}
 	return len(byStem)
 }
@@ -206,8 +212,8 @@ func (ends keyEnds) add(v *Absent) {
 const minEnd = 13
 
 // addForms is like addOtherForms for the keys that have one of the ends.
-func (ends keyEnds) addForms(later map[int64][]otherForm, m *trail.Message, f *trail.FollowUp, h *trail.IDHasher) int {
-	keys, byStem := carriedKeys(f.Changes, m.Keys), map[int64][]int64{}
+func (ends keyEnds) addForms(later map[int64][]otherForm, m *trail.Message, f *followup.Expectation, h *trail.IDHasher) int {
+	keys, byStem := f.CarriedKeys(m), map[int64][]int64{}
 	for _, key := range keys {
 		for start := 0; start <= len(key)-trail.TailBytes; start++ {
 			if stem, isEnd := ends[key[start:]]; isEnd && h.Hash(key)&trail.StemMask != stem {

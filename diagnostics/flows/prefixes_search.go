@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -168,12 +169,9 @@ func (s *FormSearch) search(form Form) (found []trail.Message, err error) {
 
 // connects reports whether a link leads from one message to another by their forms.
 func (s *FormSearch) connects(l *Link, earlier, later member) bool {
-	f, carrier := l.FollowUp(), *later.Message
-	if !l.byID() {
-		carrier.IDs = trail.IDSet{}
-	}
-	isExpected := slices.ContainsFunc(f.Expected(earlier.Message, s.Hasher), func(v trail.Value) bool { return v.Hash == earlier.form.Hash })
-	if !l.From.Has(earlier.Message) || !f.IsNext(later.Message) || !isExpected || !slices.Contains(f.Carried(nil, &carrier, s.Hasher), earlier.form.Hash) {
+	f := l.FollowUp()
+	isExpected := slices.ContainsFunc(f.Expected(earlier.Message, s.Hasher), func(v followup.Value) bool { return v.Hash == earlier.form.Hash })
+	if !l.From.Has(earlier.Message) || !f.IsNext(later.Message) || !isExpected || !slices.Contains(f.Carried(nil, later.Message, s.Hasher), earlier.form.Hash) {
 		return false
 	}
 	// A short number comes back when its counter starts again.
@@ -216,7 +214,7 @@ func LinksNear(ctx context.Context, source Source, q Query, value string, atMicr
 	}
 	own, hasTwin := h.Hash(value), false
 	err = source.SampleIDs(ctx, probe, func(m *trail.Message) error {
-		hashes := new(trail.FollowUp).Carried(nil, m, h)
+		hashes := followup.AllOf(m, h)
 		hasTwin = hasTwin || !slices.Contains(hashes, own) && slices.ContainsFunc(hashes, func(hash int64) bool { return (hash^own)&trail.StemMask == 0 })
 		return nil
 	})

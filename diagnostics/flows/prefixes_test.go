@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -183,7 +184,7 @@ func TestAFormThatNoLinkListsRaisesDoubt(t *testing.T) {
 		for _, keys := range c.later {
 			w.send("b", ms, keys)
 		}
-		f := trail.FollowUp{In: []trail.FlowStep{{Topic: "b"}}, Fields: strings.Fields(c.field), NextFields: strings.Fields(c.field)}
+		f := followup.Expectation{In: []trail.FlowStep{{Topic: "b"}}, Fields: strings.Fields(c.field), NextFields: strings.Fields(c.field)}
 		v := f.Expected(&w.messages[0], testHasher)[0]
 		got, err := MayHaveChangedForm(t.Context(), w, trail.FlowStep{Topic: "a"}, f, begin, []Absent{{v.Key, v.Hash, begin}})
 		if err != nil || got[0] != c.want {
@@ -249,7 +250,7 @@ func TestRepairedKeysAreNoOtherForms(t *testing.T) {
 			absent = append(absent, Absent{Key: key, StoredMicros: begin + at})
 		}
 	}
-	f := trail.FollowUp{In: []trail.FlowStep{{Topic: "b"}}}
+	f := followup.Expectation{In: []trail.FlowStep{{Topic: "b"}}}
 	if doubts, err := MayHaveChangedForm(t.Context(), w, trail.FlowStep{Topic: "a"}, f, begin, absent); err != nil || slices.Contains(doubts, true) {
 		t.Errorf("some lost keys are in doubt: %v", err)
 	}

@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -71,7 +73,8 @@ type Survey struct {
 	TopicsLeftOut int
 
 	q           Query
-	endMicros   int64 // until when the keys are followed
+	endMicros   int64         // until when the keys are followed
+	unread      trail.Offsets // the times outside Periods
 	source      Source
 	stored      map[string]uint64 // messages by topic
 	oneIn       map[string]uint64 // by topic
@@ -166,8 +169,22 @@ func sample(ctx context.Context, source Source, q Query) (*Survey, error) {
 	if err := s.readSample(ctx, windows); err != nil {
 		return nil, err
 	}
-	s.Periods = withoutGaps(windows, &s.Coverage)
+	s.setPeriods(windows)
 	return s, nil
+}
+
+// setPeriods records for which times the sample has every message: those of some windows, without the trail's gaps.
+func (s *Survey) setPeriods(windows []Period) {
+	gaps := followup.GapsIn(&s.Coverage)
+	var read trail.Offsets
+	for _, w := range windows {
+		_, complete := gaps.Split(w.FromMicros, w.ToMicros)
+		for _, part := range complete {
+			s.Periods = append(s.Periods, Period{part.From, part.To})
+			read.Add(part.From, part.To)
+		}
+	}
+	_, s.unread = read.Split(0, math.MaxInt64)
 }
 
 // countStored counts the messages of each topic that may be used.
@@ -261,36 +278,6 @@ func windowsOf(whole Period, share float64, rates []trail.Rate, step int64) (win
 		windows = append(windows, Period{timeOf(from), timeOf(from + share/2/earlier)})
 	}
 	return append(windows, Period{timeOf(last), whole.ToMicros})
-}
-
-// withoutGaps returns the parts of some periods for which the trail has all messages.
-func withoutGaps(periods []Period, c *trail.Coverage) []Period {
-	need := trail.Need{Source: trail.SourceLog, FromMicros: c.FromMicros}
-	elsewhere := trail.Need{Source: trail.SourceElsewhere, FromMicros: c.FromMicros}
-	for _, g := range slices.Concat(c.Missing(need), c.Missing(elsewhere)) {
-		var rest []Period
-		for _, p := range periods {
-			before, after := Period{p.FromMicros, min(p.ToMicros, g.FromMicros)}, Period{max(p.FromMicros, g.ToMicros), p.ToMicros}
-			if before.FromMicros < before.ToMicros {
-				rest = append(rest, before)
-			}
-			if g.ToMicros > 0 && after.FromMicros < after.ToMicros {
-				rest = append(rest, after)
-			}
-		}
-		periods = rest
-	}
-	return periods
-}
-
-// watchedUntil returns the end of the period that has a time, or that time if none does.
-func watchedUntil(periods []Period, at int64) int64 {
-	for _, p := range periods {
-		if p.FromMicros <= at && at < p.ToMicros {
-			return p.ToMicros
-		}
-	}
-	return at
 }
 
 var errSampleFull = errors.New("the sample is full")

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -34,15 +34,8 @@ const (
 // Reasons lists those values.
 var Reasons = []string{Consumed, Dead, Retrying, Waiting, Filtered, Skipped, Expired, Discarded, Underway, Blocked, NoGroup, Unknown, Twice}
 
-// Limits of an exact list.
-const (
-	// MaxStopped limits the keys of one list.
-	MaxStopped = 200_000
-	// keysPerPart limits the keys of the later step that the store holds in memory at once.
-	keysPerPart     = 1_000_000
-	valuesPerBatch  = businessid.MaxIDs / 4 // the store allows four times keysPerPart
-	confirmedAtOnce = 10_000                // keys in one query
-)
+// MaxStopped limits the keys of one list.
+const MaxStopped = 200_000
 
 // ErrTooManyStopped reports that a list exceeds MaxStopped.
 var ErrTooManyStopped = errors.New("more than 200,000 keys have stopped")
@@ -77,35 +70,23 @@ func (s *Stop) Message(topic string) trail.Message {
 		AppendedMicros: s.StoredMicros, IDs: trail.IDSet{Fields: []string{s.Field}, Hashes: []int64{s.name.hash}}}
 }
 
-// stopsOf returns a stop for each value of a message that a link follows.
-func (s *Survey) stopsOf(l *Link, m *trail.Message) (stops []Stop) {
-	stop := Stop{ID: m.ID, StoredMicros: m.AppendedMicros, place: reconcile.StoredOf(m), position: m.Position}
-	if !l.byID() {
-		for _, key := range m.Keys {
-			stop.Key, stop.name = key, name{family: l.family(), text: key}
-			stops = append(stops, stop)
-		}
-		return stops
+// newStop returns the stop of one value of a message.
+func newStop(l *Link, m *trail.Message, v followup.Value) Stop {
+	stop := Stop{Key: v.Key, ID: m.ID, StoredMicros: m.AppendedMicros, place: reconcile.StoredOf(m), position: m.Position, name: l.nameOf(v)}
+	if v.Key == "" {
+		stop.Field = v.Field
 	}
-	for _, v := range new(l.FollowUp()).Expected(m, s.hasher) {
-		stop.Key, stop.Field, stop.name = v.Key, "", idName(l.family(), v.Hash)
-		if v.Key == "" {
-			stop.Field = v.Field
-		}
-		stops = append(stops, stop)
-	}
-	return stops
+	return stop
 }
 
 // stopOf returns the stop of a sampled key.
 func (s *Survey) stopOf(l *Link, p passage) Stop {
-	m := p.Message
-	m.Keys = []string{p.key.text}
-	if l.byID() {
-		m.Keys, m.IDs = p.values.keys, p.values.ids
+	if !l.byID() {
+		return newStop(l, &p.Message, followup.Value{Key: p.key.text})
 	}
-	stops := s.stopsOf(l, &m)
-	return stops[slices.IndexFunc(stops, func(stop Stop) bool { return stop.name == p.key })]
+	values := new(l.FollowUp()).Expected(p.values.message(), s.hasher)
+	i := slices.IndexFunc(values, func(v followup.Value) bool { return v.Hash == p.key.hash })
+	return newStop(l, &p.Message, values[i])
 }
 
 // explain sets the reason of each stop, and removes those whose keys have arrived after all. It also returns the coverage since the
@@ -118,21 +99,8 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 	if err := s.setReasons(ctx, judge, l, stops); err != nil {
 		return nil, coverage, err
 	}
-	periods := withoutGaps([]Period{{s.q.FromMicros, s.q.NowMicros}}, &coverage)
-	for i := range stops {
-		stop := &stops[i]
-		isRecent := stop.StoredMicros+r.pace.UsualMicros > s.q.NowMicros
-		// The follow-up of a message that the group has got to late can be in any later gap.
-		hasGap := watchedUntil(periods, stop.StoredMicros) < s.q.NowMicros-trail.UsualLag.Microseconds()
-		switch {
-		case stop.claimsAbsence() && r.pace.IsUnderway(stop.StoredMicros, s.q.NowMicros):
-			stop.Reason = Underway
-		case isRecent && (stop.Reason == Waiting || stop.Reason == Unknown && coverage.Removals.Of(stop.place.Broker) == nil):
-			stop.Reason = Underway
-		case stop.claimsAbsence() && hasGap:
-			stop.Reason = Unknown
-		}
-	}
+	wait := followup.Wait{Pace: r.pace, NowMicros: s.q.NowMicros, Gaps: followup.GapsIn(&coverage), AcceptsLate: true}
+	markNotOverdue(stops, wait, coverage.Removals)
 	if err := s.markRedelivered(ctx, r, stops); err != nil {
 		return nil, coverage, err
 	}
@@ -146,11 +114,9 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 		absent += order(stops[i].claimsAbsence())
 	}
 	u, err := CountUnindexed(ctx, s.source, l.From, new(l.FollowUp()), Period{stops[0].StoredMicros, math.MaxInt64}, absent)
-	for i := range stops {
-		if stop := &stops[i]; stop.StoredMicros <= max(u.UntilMicros, r.Unindexed.UntilMicros) && stop.claimsAbsence() {
-			stop.Reason = Unknown
-		}
-	}
+	u.AddTo(&wait.Gaps)
+	r.Unindexed.AddTo(&wait.Gaps)
+	markNotOverdue(stops, wait, coverage.Removals)
 	if u.UntilMicros > r.Unindexed.UntilMicros {
 		r.Unindexed.Later, r.Unindexed.UntilMicros = max(u.Later, r.Unindexed.Later), u.UntilMicros
 	}
@@ -163,6 +129,23 @@ func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop)
 	return stops, coverage, err
 }
 
+// markNotOverdue changes the reasons of the stops that may still arrive, or may have arrived unseen.
+func markNotOverdue(stops []Stop, wait followup.Wait, removals trail.Removals) {
+	for i := range stops {
+		stop := &stops[i]
+		mayBeConsumedSoon := stop.Reason == Waiting || stop.Reason == Unknown && removals.Of(stop.place.Broker) == nil
+		switch state := wait.StateOf(stop.StoredMicros); {
+		case state == followup.Underway && mayBeConsumedSoon:
+			stop.Reason = Underway
+		case state == followup.Overdue || !stop.claimsAbsence():
+		case state == followup.Unknown:
+			stop.Reason = Unknown
+		default:
+			stop.Reason = Underway
+		}
+	}
+}
+
 // periodOf returns the time in which some stops were stored. They must be in order. The log's index has only milliseconds.
 func periodOf(stops []Stop) Period {
 	return Period{stops[0].StoredMicros, stops[len(stops)-1].StoredMicros + time.Millisecond.Microseconds()}
@@ -172,25 +155,22 @@ func periodOf(stops []Stop) Period {
 // for follow-ups and the search for outcomes, and a sample does not cover all later times.
 func (s *Survey) confirm(ctx context.Context, l *Link, stops []Stop) ([]Stop, error) {
 	consumed := slices.DeleteFunc(slices.Clone(stops), func(stop Stop) bool { return !stop.claimsAbsence() })
-	missing, atOnce := map[name]bool{}, confirmedAtOnce
-	if l.byID() { // the values are compared in memory, not listed in the query
-		atOnce = MaxStopped
+	if len(consumed) == 0 {
+		return stops, nil
 	}
-	for some := range slices.Chunk(consumed, atOnce) {
-		p := periodOf(some)
-		q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: p.FromMicros, ToMicros: p.ToMicros, Hashes: map[int64]bool{}}
-		for i := range some {
-			q.Keys, q.Hashes[some[i].name.hash] = append(q.Keys, some[i].Key), true
+	missing := make(map[name]bool, len(consumed))
+	join := l.join(periodOf(consumed))
+	for i := range consumed {
+		join.Only = append(join.Only, followup.Value{Key: consumed[i].Key, Hash: consumed[i].name.hash})
+	}
+	err := join.Run(ctx, s.source, func(c *followup.Case) error {
+		for _, v := range c.Missing {
+			missing[l.nameOf(v)] = true
 		}
-		err := s.source.Unfollowed(ctx, q, func(m *trail.Message) error {
-			for _, stop := range s.stopsOf(l, m) {
-				missing[stop.name] = true
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	return slices.DeleteFunc(stops, func(stop Stop) bool { return stop.claimsAbsence() && !missing[stop.name] }), nil
 }
@@ -281,59 +261,48 @@ func (s *Survey) History(ctx context.Context, r *Row) (*History, error) {
 }
 
 // Stopped checks every key that entered a row's earlier step in the range, and returns those that have not arrived, oldest first.
-func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func(done, total int64)) ([]Stop, trail.Coverage, error) {
+func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func(done, total int64)) (stops []Stop, _ trail.Coverage, err error) {
 	l := r.link
-	q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: s.q.FromMicros, ToMicros: s.q.ToMicros, Parts: 1}
-	stored, err := s.source.CountStored(ctx, q.FromMicros-trail.FollowUpLead.Microseconds(), s.q.NowMicros)
+	join := l.join(Period{s.q.FromMicros, s.q.ToMicros})
+	if !s.Whole { // the sample has counted them only in its periods
+		if r.Unindexed, err = CountUnindexed(ctx, s.source, l.From, &join.Expectation, Period{s.q.FromMicros, s.q.NowMicros}, 0); err != nil {
+			return nil, trail.Coverage{}, err
+		}
+	}
+	first, messages := map[name]int{}, map[name]int{}
+	reached := join.FromMicros
+	err = join.Run(ctx, s.source, func(c *followup.Case) error {
+		if c.StoredMicros > reached+trail.CellMicros {
+			reached = c.StoredMicros
+			progress(reached-join.FromMicros, join.ToMicros-join.FromMicros)
+		}
+		for _, v := range c.Missing {
+			// The prefix also matches the keys of any family with a longer one.
+			if isKey := v.Key != "" && !l.ByTrace; isKey && s.familyOf(v.Key).prefix != l.KeyPrefix {
+				l.Mixed = true
+				continue
+			}
+			stop := newStop(l, c.Message(l.From.Topic), v)
+			i, known := first[stop.name]
+			messages[stop.name]++
+			switch {
+			case !known:
+				first[stop.name], stops = len(stops), append(stops, stop)
+			case stop.StoredMicros < stops[i].StoredMicros:
+				stops[i] = stop
+			}
+		}
+		if len(stops) > MaxStopped {
+			return ErrTooManyStopped
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, trail.Coverage{}, err
 	}
-	if !s.Whole { // the sample has counted them only in its periods
-		if r.Unindexed, err = CountUnindexed(ctx, s.source, l.From, &q.FollowUp, Period{q.FromMicros, s.q.NowMicros}, 0); err != nil {
-			return nil, trail.Coverage{}, err
-		}
-	}
-	var followUps uint64
-	for topic, count := range stored {
-		if slices.ContainsFunc(q.In, func(step trail.FlowStep) bool { return step.Topic == topic }) {
-			followUps += count
-		}
-	}
-	if slices.ContainsFunc(l.NextFields, businessid.InList) {
-		followUps *= valuesPerBatch
-	}
-	q.Parts += followUps / keysPerPart
-	var stops []Stop
-	for ; q.Part < q.Parts; q.Part++ {
-		progress(int64(q.Part), int64(q.Parts)+1)
-		first, messages := map[name]int{}, map[name]int{}
-		err := s.source.Unfollowed(ctx, q, func(m *trail.Message) error {
-			for _, stop := range s.stopsOf(l, m) {
-				i, known := first[stop.name]
-				messages[stop.name]++
-				switch {
-				case !known:
-					first[stop.name], stops = len(stops), append(stops, stop)
-				case m.AppendedMicros < stops[i].StoredMicros:
-					stops[i] = stop
-				}
-			}
-			if len(stops) > MaxStopped {
-				return ErrTooManyStopped
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, trail.Coverage{}, err
-		}
-		// The store cannot leave out a constant key, or those of another kind that match the prefix.
-		all := len(stops)
-		stops = slices.DeleteFunc(stops, func(stop Stop) bool {
-			return messages[stop.name] >= maxRepeats || !l.ByTrace && stop.Field == "" && s.familyOf(stop.Key).prefix != l.KeyPrefix
-		})
-		l.Mixed = l.Mixed || len(stops) < all
-	}
-	progress(int64(q.Parts), int64(q.Parts)+1)
+	isConstant := func(stop Stop) bool { return messages[stop.name] >= maxRepeats }
+	l.Mixed = l.Mixed || slices.ContainsFunc(stops, isConstant)
+	stops = slices.DeleteFunc(stops, isConstant)
 	slices.SortFunc(stops, func(a, b Stop) int {
 		return cmp.Or(cmp.Compare(a.StoredMicros, b.StoredMicros), cmp.Compare(a.Key, b.Key))
 	})

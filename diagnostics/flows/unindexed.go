@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -18,6 +19,9 @@ type Unindexed struct {
 
 	fieldlessUntil int64
 }
+
+// AddTo adds the time until the last of the later messages to the gaps of a followup.Wait.
+func (u Unindexed) AddTo(gaps *trail.Offsets) { gaps.Add(1, u.UntilMicros+1) }
 
 // FieldlessUntil is like UntilMicros, but only for the messages that were indexed without the followed field.
 func (u Unindexed) FieldlessUntil() int64 { return u.fieldlessUntil }
@@ -45,7 +49,7 @@ func (all shapes) add(shape *trail.StepShape) {
 
 // unindexed counts a link's messages, given the number of IDs that seem to be missing. history must include those messages, and may
 // also have earlier ones.
-func (all shapes) unindexed(from trail.FlowStep, f *trail.FollowUp, history shapes, missing int) (u Unindexed) {
+func (all shapes) unindexed(from trail.FlowStep, f *followup.Expectation, history shapes, missing int) (u Unindexed) {
 	if !f.ByID() {
 		return u
 	}
@@ -66,7 +70,7 @@ func (all shapes) unindexed(from trail.FlowStep, f *trail.FollowUp, history shap
 }
 
 // topicsOf returns the topics of a link's steps.
-func topicsOf(from trail.FlowStep, f *trail.FollowUp) []string {
+func topicsOf(from trail.FlowStep, f *followup.Expectation) []string {
 	topics := []string{from.Topic}
 	for _, step := range f.In {
 		topics = append(topics, step.Topic)
@@ -76,12 +80,12 @@ func topicsOf(from trail.FlowStep, f *trail.FollowUp) []string {
 
 // CountUnindexed checks every message of a link in a time range, in which a number of IDs seem to be missing. If f accepts any field,
 // pass the result of WithMatchedFields instead.
-func CountUnindexed(ctx context.Context, source trail.Flows, from trail.FlowStep, f *trail.FollowUp, p Period, missing int) (Unindexed, error) {
+func CountUnindexed(ctx context.Context, source trail.Flows, from trail.FlowStep, f *followup.Expectation, p Period, missing int) (Unindexed, error) {
 	if !f.ByID() {
 		return Unindexed{}, nil
 	}
 	all, history, topics := shapes{}, shapes{}, topicsOf(from, f)
-	if err := source.StepShapes(ctx, p.FromMicros-trail.FollowUpLead.Microseconds(), p.FromMicros, topics, history.add); err != nil {
+	if err := source.StepShapes(ctx, p.FromMicros-followup.Lead.Microseconds(), p.FromMicros, topics, history.add); err != nil {
 		return Unindexed{}, err
 	}
 	err := source.StepShapes(ctx, p.FromMicros, p.ToMicros, topics, func(shape *trail.StepShape) {

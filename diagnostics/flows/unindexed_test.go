@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -15,7 +16,7 @@ func TestMessagesFromBeforeAFieldWasNamedAreUnindexed(t *testing.T) {
 			all.add(&trail.StepShape{Count: 10, FirstMicros: first, Message: trail.Message{Topic: "payments", AppendedMicros: 900,
 				IDs: trail.IDSet{State: businessid.Complete, Fields: fields}}})
 		}
-		f := &trail.FollowUp{In: []trail.FlowStep{{Topic: "payments"}}, Fields: []string{"orderSn"}, NextFields: []string{field}}
+		f := &followup.Expectation{In: []trail.FlowStep{{Topic: "payments"}}, Fields: []string{"orderSn"}, NextFields: []string{field}}
 		if u := all.unindexed(trail.FlowStep{Topic: "orders"}, f, all, 1); u.UntilMicros != wantUntil {
 			t.Errorf("%s: got %+v, want follow-ups to be unknown until %d", field, u, wantUntil)
 		}

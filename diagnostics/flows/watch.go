@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -37,7 +38,7 @@ type Watcher struct {
 // A WatchedLink is a link as a Watcher has last seen it.
 type WatchedLink struct {
 	Link *Link `json:"link"` // with only those predecessors without which keys do not arrive
-	Pace
+	followup.Pace
 	Share    float64 `json:"share"`    // as in Row
 	Reliable bool    `json:"reliable"` // nearly every key has arrived, at least for a while
 }

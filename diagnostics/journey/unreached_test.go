@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/diagnostics/flows"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -19,7 +20,7 @@ func TestUnreached(t *testing.T) {
 	}
 	step := trail.ParseFlowStep
 	link := func(from, to string) flows.WatchedLink {
-		return flows.WatchedLink{Link: &flows.Link{From: step(from), To: step(to), Group: "billing"}, Pace: flows.Pace{UsualMicros: 10 * second}, Share: 1, Reliable: true}
+		return flows.WatchedLink{Link: &flows.Link{From: step(from), To: step(to), Group: "billing"}, Pace: followup.Pace{UsualMicros: 10 * second}, Share: 1, Reliable: true}
 	}
 	addBranch := func(s *scene) {
 		s.Links = append(s.Links, link("paid", "refused"))

@@ -225,24 +225,7 @@ func (c *classifier) byTallies(at *cursor, to int64) {
 
 // byMessages reads and classifies the messages of spans.
 func (c *classifier) byMessages(ctx context.Context, spans []trail.Span, cursors map[int32]*cursor) error {
-	type message struct {
-		stored int64
-		tag    string
-	}
-	found := map[int32][]message{}
-	for _, s := range spans {
-		found[s.QueueID] = make([]message, s.To-s.From)
-	}
-	err := c.source.Messages(ctx, c.slice.window, spans, func(m *trail.Message) {
-		if list := found[m.QueueID]; list != nil {
-			if i := m.QueueOffset - cursors[m.QueueID].From; i >= 0 && i < int64(len(list)) {
-				list[i] = message{m.AppendedMicros, m.Tag}
-			}
-		}
-	})
-	if err != nil {
-		return err
-	}
+	found, err := c.readMessages(ctx, c.slice.window, spans)
 	for id, list := range found {
 		at := cursors[id]
 		for _, m := range list {
@@ -253,7 +236,31 @@ func (c *classifier) byMessages(ctx context.Context, spans []trail.Span, cursors
 			}
 		}
 	}
-	return nil
+	return err
+}
+
+// A listed is what the trail has at one offset. It is zero if the trail lacks the message.
+type listed struct {
+	stored int64
+	tag    string
+}
+
+// readMessages returns the messages of spans, which must be in different queues, by queue and in the order of their offsets.
+func (r *Reconciliation) readMessages(ctx context.Context, window trail.LedgerQuery, spans []trail.Span) (map[int32][]listed, error) {
+	found, starts := map[int32][]listed{}, map[int32]int64{}
+	for _, s := range spans {
+		found[s.QueueID], starts[s.QueueID] = make([]listed, s.To-s.From), s.From
+	}
+	err := r.source.Messages(ctx, window, spans, func(m *trail.Message) {
+		list := found[m.QueueID]
+		if i := m.QueueOffset - starts[m.QueueID]; i >= 0 && i < int64(len(list)) {
+			list[i] = listed{m.AppendedMicros, m.Tag}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return found, nil
 }
 
 // alike classifies the messages from the cursor up to offset to. They must differ only in their records and copies.

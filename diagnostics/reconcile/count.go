@@ -19,9 +19,9 @@ import (
 // errIrregular means that a slice must be classified from its records.
 var errIrregular = errors.New("the slice is not regular")
 
-// regularIf returns err, or else errIrregular if the condition is false.
+// regularIf returns err, or else errIrregular if the condition is false or the store cannot count.
 func regularIf(condition bool, err error) error {
-	if err == nil && !condition || errors.Is(err, errTooManyRecords) {
+	if err == nil && !condition || errors.Is(err, errTooManyRecords) || errors.Is(err, errors.ErrUnsupported) {
 		return errIrregular
 	}
 	return err

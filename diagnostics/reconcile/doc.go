@@ -16,7 +16,8 @@
 // evidence overlaps a gap is unknown. In addition, this package counts how often a message was consumed, which needs
 // more evidence than the fact that it was.
 //
-// A [Walk] reports the same records and fates for offsets that its caller has chosen. Reviews use it.
+// A [Walk] reports the same records and fates for offsets that its caller has chosen. Reviews use it. [Timings] reports
+// when each message was first consumed, for alert rules with a deadline.
 //
 // The package does no direct I/O and reads no clock. Its goroutines end before the call that started them returns.
 package reconcile

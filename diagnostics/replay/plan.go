@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/flows"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/diagnostics/review"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
@@ -126,7 +127,7 @@ func normalize(r *Request, now time.Time) error {
 	if slices.ContainsFunc(sel.Next, func(step string) bool { return trail.ParseFlowStep(step).Topic == "" }) {
 		return invalid("a next step has no topic")
 	}
-	sel.IDField, sel.NextIDField = strings.Join(trail.ParseFields(sel.IDField), ","), strings.Join(trail.ParseFields(sel.NextIDField), ",")
+	sel.IDField, sel.NextIDField = strings.Join(followup.ParseFields(sel.IDField), ","), strings.Join(followup.ParseFields(sel.NextIDField), ",")
 	switch {
 	case sel.By != "":
 	case len(sel.IDs) > 0:

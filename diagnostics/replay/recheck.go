@@ -8,6 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/flows"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -48,7 +49,7 @@ func (s *Sources) history(ctx context.Context, j *Job) (*flows.History, error) {
 	from, f := trail.FlowStep{Topic: sel.Topic, Tag: sel.Tag}, sel.followUp()
 	if sel.FollowsIDs() {
 		var err error
-		withLead := flows.Period{FromMicros: sel.FromMicros - trail.FollowUpLead.Microseconds(), ToMicros: math.MaxInt64}
+		withLead := flows.Period{FromMicros: sel.FromMicros - followup.Lead.Microseconds(), ToMicros: math.MaxInt64}
 		f, _, err = flows.WithIndexedNames(ctx, s.Trail, from, f, withLead)
 		if err == nil && len(f.NextFields) == 0 {
 			f, err = flows.WithMatchedFields(ctx, s.Trail, from, f, flows.Period{FromMicros: sel.FromMicros, ToMicros: now})

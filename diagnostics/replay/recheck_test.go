@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/trailtest"
 )
 
 // A flow is a cluster in which a message's key arrives in the next step as soon as the message is replayed.
@@ -21,21 +22,37 @@ type flow struct {
 }
 
 func (f *flow) Select(_ context.Context, q *trail.Selection, _ *trail.Message) (all []trail.Message, _ error) {
-	until := time.Now()
-	if q.Unfollowed.UntilMicros > 0 {
-		until = time.UnixMicro(q.Unfollowed.UntilMicros)
-	}
 	f.locked(func() {
-		all = slices.DeleteFunc(slices.Clone(f.messages), func(m trail.Message) bool {
+		all = slices.DeleteFunc(slices.Clone(f.messages), func(m trail.Message) bool { return !slices.Contains(q.IDs, m.ID) })
+	})
+	return all, nil
+}
+
+// ScanSteps gives each message its ID as a key, and adds an order from the time when the step still worked.
+func (f *flow) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
+	var all []trail.Message
+	add := func(id, topic string, at int64) {
+		all = append(all, trail.Message{ID: id, Topic: topic, Keys: []string{id}, AppendedMicros: at})
+	}
+	add("earlier", "orders", 1)
+	add("earlier", "bookings", 1)
+	f.locked(func() {
+		for _, m := range f.messages {
+			add(m.ID, "orders", max(m.AppendedMicros, 1))
 			at, arrives := f.copies[m.Position]
 			if !arrives || f.isFiltered != nil && f.isFiltered(m.Position) {
 				at, arrives = f.arrivals[m.Position]
 			}
-			return arrives && !at.After(until) || q.IDs != nil && !slices.Contains(q.IDs, m.ID)
-		})
+			if arrives && !at.After(time.Now()) {
+				add(m.ID, "bookings", at.UnixMicro()-1)
+			}
+		}
 	})
-	return all, nil
+	q.Among = nil // a long list is slow to search here
+	return trailtest.ScanSteps(all, q, visit)
 }
+
+func (*flow) SampleIDs(context.Context, trail.IDSample, func(*trail.Message) error) error { return nil }
 
 func (*flow) IDHasher() *trail.IDHasher { return nil }
 

@@ -97,24 +97,11 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 			chunks[0] = append(chunks[0], parse.Spellings(id)...)
 		}
 	case SelectUnfollowed:
-		q.StoredToMicros, q.Query.ToMicros = sel.ToMicros, cmp.Or(j.startedMicros(), time.Now().UnixMicro())
-		f := sel.followUp()
-		f.UntilMicros = j.startedMicros()
-		if !sel.FollowsIDs() {
-			q.Unfollowed = &f
-			if among != nil {
-				chunks = slices.Collect(slices.Chunk(among, idsPerQuery))
-			}
-			break
-		}
-		ids, complete, err := s.unfollowedByID(ctx, sel, f)
+		ids, complete, err := s.unfollowed(ctx, sel, j.startedMicros(), among)
 		if err != nil {
-			return out, err
+			return out, selectionError(sel, err)
 		}
-		if among != nil {
-			among = slices.Sorted(slices.Values(among))
-			ids = slices.DeleteFunc(ids, func(id string) bool { _, found := slices.BinarySearch(among, id); return !found })
-		}
+		q.Query.ToMicros = cmp.Or(j.startedMicros(), time.Now().UnixMicro())
 		chunks, out.Incomplete = slices.Collect(slices.Chunk(ids, idsPerQuery)), !complete
 	case SelectEffect:
 		ids, complete, err := s.affected(ctx, j)
@@ -142,10 +129,6 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 	out.Messages = newestCopies(out.Messages)
 	for i := range out.Messages {
 		out.Messages[i].Removed = out.Coverage.Removals.Of(out.Messages[i].Broker) != nil
-	}
-	if q.Unfollowed != nil {
-		err := s.dropChangedKeys(ctx, sel, *q.Unfollowed, &out)
-		return out, err
 	}
 	return out, nil
 }

@@ -105,7 +105,8 @@ func TestStoreCountsOnlyRegularSlices(t *testing.T) {
 				r, err := reconcile.Open(t.Context(), source, q)
 				must(t, err)
 				s, err := r.Statement(t.Context())
-				if must(t, err); source.read == (q.AlwaysTotals && c.regular) {
+				// A store in memory has no server that could count retries and filtered messages.
+				if must(t, err); source.read == (q.AlwaysTotals && c.regular) && !(source.read && isInMemory(t)) {
 					t.Errorf("with totals: %v; records were read: %v", q.AlwaysTotals, source.read)
 				}
 				rows[i] = s.Rows

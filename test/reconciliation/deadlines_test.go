@@ -18,23 +18,24 @@ import (
 // deadlineCounts counts the compared messages. An excused one counts as consumed only because a journal has a gap.
 type deadlineCounts struct{ met, missed, excused int }
 
-// compareDeadlines checks that the SQL of deadline rules finds exactly the messages that no verdict called consumed in time.
+// compareDeadlines checks that the timings of deadline rules make exactly the messages late that no verdict called consumed in time.
 func compareDeadlines(t *testing.T, store *clickhouse.Reader, q reconcile.Query, rows *derivetest.Rows, counts *deadlineCounts) {
-	// A deadline rule reads only the rows that are written, and a search for a group's messages has them written.
-	_, err := store.Search(trail.Pin(t.Context()), trail.Query{Group: q.Group.Name, FromMicros: q.FromMicros, ToMicros: time.Now().UnixMicro()})
-	must(t, err)
 	basis, err := store.Basis(trail.Pin(t.Context()), trail.LedgerQuery{Topic: q.Topic, Group: q.Group.Name, FromMicros: q.FromMicros})
 	must(t, err)
 	journalGaps := basis.Coverage.Missing(trail.Need{Source: trail.SourceJournal, FromMicros: q.FromMicros, Lag: trail.UsualLag})
 	timelines := timelinesOf(rows, &q)
 	for _, within := range []time.Duration{time.Second, time.Minute} {
 		w := within.Microseconds()
-		got, err := store.Unconsumed(t.Context(), trail.DeadlineQuery{Topic: q.Topic, FromMicros: q.FromMicros + w, ToMicros: q.ToMicros + w,
-			WithinMicros: w, Examples: len(rows.Messages)}, q.Group.Name)
+		ctx := trail.Pin(t.Context())
+		timings, err := reconcile.OpenTimings(ctx, store, q, q.ToMicros+w)
 		must(t, err)
+		late := map[reconcile.Position]bool{}
+		must(t, timings.Each(ctx, func(m *reconcile.Timing) {
+			late[m.Position] = min(m.ConsumedMicros, m.SkippedMicros) > m.StoredMicros+w
+		}))
 		for _, x := range timelines {
 			deadline := x.stored + w
-			missed := slices.ContainsFunc(got.Examples, func(m trail.Message) bool { return m.ID == x.id })
+			missed := late[x.Position]
 			want := x.consumed > deadline && x.skipped > deadline
 			switch {
 			case missed == want && want:
@@ -60,11 +61,12 @@ func overlaps(gaps []trail.Gap, from, to int64) bool {
 
 // A timeline says when a message was stored, and when it was first consumed, passed by a commit, and skipped on purpose.
 type timeline struct {
+	reconcile.Position
 	id                                string
 	stored, consumed, passed, skipped int64
 }
 
-// timelinesOf leaves out the messages that were stored more than once, which a rule counts as one, and those that a filter
+// timelinesOf leaves out the messages that were stored more than once, whose copies are ambiguous, and those that a filter
 // excluded, which package deadline keeps out of the query.
 func timelinesOf(rows *derivetest.Rows, q *reconcile.Query) (all []timeline) {
 	group := inspect.Group{Name: q.Group.Name, Subscriptions: q.Group.Subscriptions} // its present offsets say nothing about the past
@@ -79,7 +81,7 @@ func timelinesOf(rows *derivetest.Rows, q *reconcile.Query) (all []timeline) {
 		if len(verdict.Sends(&life)) > 1 || slices.ContainsFunc(events, func(e fate.Event) bool { return e.Kind == fate.Rejected || e.Kind == fate.Unlisted }) {
 			continue
 		}
-		x := timeline{m.ID, m.AppendedMicros, math.MaxInt64, math.MaxInt64, math.MaxInt64}
+		x := timeline{reconcile.StoredOf(m).Position, m.ID, m.AppendedMicros, math.MaxInt64, math.MaxInt64, math.MaxInt64}
 		for _, e := range events {
 			if e.Kind == fate.Began {
 				x.skipped = 0

@@ -30,7 +30,8 @@ func openStore(t testing.TB, removals ...trail.Removal) *clickhouse.Reader {
 	}
 	c := enginetest.Pooled(t, "migrations")
 	o := clickhouse.Options{Addr: c.Addr[0], Database: c.Auth.Database, User: c.Auth.Username, Password: c.Auth.Password,
-		KeepFor: keepFor, Unfocused: stores.Add(1)%2 == 0, Removals: func() trail.Removals { return removals }}
+		KeepFor: keepFor, Unfocused: stores.Add(1)%2 == 0, Removals: func() trail.Removals { return removals },
+		IDHasher: func() *trail.IDHasher { return testHasher }}
 	if c.DialContext != nil {
 		o.Dial = func(ctx context.Context) (net.Conn, error) { return c.DialContext(ctx, "") }
 	}

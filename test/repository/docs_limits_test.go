@@ -275,7 +275,7 @@ var limits = []struct {
 		{"Tags of a topic that can be steps", "diagnostics/flows.maxTags", plain},
 		{"Steps in a funnel", "diagnostics/flows.MaxRows", plain},
 		{"Keys in a list of stopped keys", "diagnostics/flows.MaxStopped", plain},
-		{"Business IDs that a list, a replay or a rule compares at once", "tracing/clickhouse.maxJoinedValues", plain},
+		{"Messages that a rule `unmatched` checks at once", "diagnostics/deadline.maxMessages", plain},
 		{"Consumer groups whose outcomes are read for a step without a known group", "diagnostics/flows.maxJudged", plain},
 		{"Steps that a key's page can show as missed", "diagnostics/flows.maxWatched", plain},
 		{"Changes of a prefix in one step", "tracing/trail.MaxPrefixChanges", plain},

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -87,13 +85,6 @@ func (s *Reader) finishError(r *trail.AttemptRow) {
 	e.DeadLetters = map[string]int64{}
 }
 
-// endingError is the SQL that orders an attempt's rows so that the greatest has the error that ended it. It
-// mirrors attempts.Rank.
-var endingError = fmt.Sprintf("(multiIf(error_source = '%s' AND error_place = '' AND error_type IN %s, 0, error_source = '%s', 1,"+
-	" error_source = '%[1]s' OR error_place != '', 5, error_source = '%[4]s', 4, error_source = '%s', 3, 2), %s - if(error_source = '%s', %d, 0), error_id)",
-	trail.ErrorThrown, expr.List(trail.ConsumeResults), trail.ErrorInText, trail.ErrorLogged, trail.ErrorOfStatus, micros("error_at"),
-	trail.ErrorOfCall, attempts.LogLead)
-
 // addHistory adds to each error when it was first reported, and how many messages in each of the dead-letter topics have died of it.
 func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTopics []string) error {
 	byID := map[string][]*trail.HandlerError{}
@@ -105,38 +96,68 @@ func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTop
 	if len(byID) == 0 {
 		return nil
 	}
-	failed, wanted := hasError, expr.List(slices.Sorted(maps.Keys(byID)))
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout) // a stream may otherwise take as long as the request
+	defer cancel()
+	failures := attemptRows.where(hasError).streamed()
 	if s.scope.Restriction() != nil { // a report without a group may be a hidden group's
-		failed = expr.And(failed, col.Group.IsNot(""))
+		failures = failures.and(col.Group.IsNot(""))
 	}
-	if s.memory != nil {
-		return s.addHistoryInGo(ctx, byID, attemptRows.where(failed), deadTopics)
+	var id string
+	var at int64
+	err := s.ofReports().each(ctx, failures.and(col.ErrorID.In(slices.Sorted(maps.Keys(byID))...)), func() {
+		for _, e := range byID[id] {
+			e.FirstMicros = min(cmp.Or(e.FirstMicros, at), at)
+		}
+	}, col.ErrorID.To(&id), col.ErrorAt.Min(&at))
+	if err != nil {
+		return err
 	}
-	// Each part returns an error's ID, the number of a dead-letter topic or -1, and the count or the first time.
-	parts := []string{fmt.Sprintf("SELECT toString(error_id), toInt64(-1), %s FROM %s WHERE %s AND error_id IN %s GROUP BY error_id",
-		micros("min(error_at)"), tableParam(AttemptsTable), failed.SQL, wanted)}
-	for i, topic := range deadTopics {
-		ofDead, err := s.reportsOfDead(ctx, topic)
+	for _, topic := range deadTopics {
+		counts, err := s.countEndings(ctx, failures, topic)
 		if err != nil {
 			return err
 		}
-		endings := fmt.Sprintf("SELECT argMax(toString(error_id), (%s, at, %s)) AS ending FROM %s WHERE %s GROUP BY id",
-			isSurelyOfGroup.SQL, endingError, tableParam(AttemptsTable), expr.And(failed, ofDead).SQL)
-		parts = append(parts, fmt.Sprintf("SELECT ending, toInt64(%d), toInt64(count()) FROM (%s) WHERE ending IN %s GROUP BY ending", i, endings, wanted))
-	}
-	return s.queryStored(ctx, func(rows driver.Rows) error {
-		var id string
-		var topic, value int64
-		err := rows.Scan(&id, &topic, &value)
-		for _, e := range byID[id] {
-			if topic < 0 {
-				e.FirstMicros = value
-			} else {
-				e.DeadLetters[strings.TrimPrefix(deadTopics[topic], trail.DeadPrefix)] = value
+		for id, n := range counts {
+			for _, e := range byID[id] {
+				e.DeadLetters[strings.TrimPrefix(topic, trail.DeadPrefix)] = n
 			}
 		}
-		return err
-	}, strings.Join(parts, " UNION ALL "))
+	}
+	return nil
+}
+
+// countEndings counts the messages in a dead-letter topic by the ID of the error that ended their last attempt.
+func (s *Reader) countEndings(ctx context.Context, failures scan, deadTopic string) (map[string]int64, error) {
+	ofDead, err := s.reportsOfDead(ctx, deadTopic)
+	if err != nil {
+		return nil, err
+	}
+	type attempt struct {
+		ofGroup, at int64
+		errors      []trail.HandlerError
+	}
+	var id string
+	var row attempt
+	var e trail.HandlerError
+	var last fold[string, attempt]
+	keepLast := func(kept, other *attempt) {
+		switch order := cmp.Or(cmp.Compare(other.ofGroup, kept.ofGroup), cmp.Compare(other.at, kept.at)); {
+		case order > 0:
+			*kept = *other
+		case order == 0:
+			kept.errors = append(kept.errors, other.errors...)
+		}
+	}
+	err = s.ofReports().each(ctx, failures.and(ofDead), func() {
+		row.errors = []trail.HandlerError{e}
+		last.add(id, &row, keepLast)
+	}, col.ID.To(&id), isSurelyOfGroup.Number().To(&row.ofGroup), col.At.Max(&row.at), col.ErrorID.To(&e.ID), col.ErrorSource.To(&e.Source),
+		col.ErrorType.To(&e.Type), col.ErrorPlace.To(&e.Place), col.ErrorAt.Max(&e.AtMicros))
+	counts := map[string]int64{}
+	for _, a := range last.values {
+		counts[attempts.Rank(a.errors)[0].ID]++
+	}
+	return counts, err
 }
 
 // isSurelyOfGroup prefers some of the reports that reportsOfDead matches. If some spans name the group, those that name none are another
@@ -306,14 +327,19 @@ func (s *Reader) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, 
 		}
 		reports = reports.and(isDead)
 	}
-	if s.memory != nil {
-		return s.reportedInGo(ctx, reports, q.Limit)
-	}
-	ids := []string{}
 	// Sorting a limited number of rows needs little memory, unlike grouping them all. A message has a few on average.
-	err := s.queryStored(ctx, scanningInto(&ids, scanText), fmt.Sprintf("SELECT id FROM (SELECT id, recorded FROM %s WHERE %s ORDER BY recorded DESC"+
-		" LIMIT %d) GROUP BY id ORDER BY max(recorded) DESC, id LIMIT %d", tableParam(AttemptsTable), reports.condition().SQL, q.Limit*rowsPerMessage, q.Limit))
-	return ids, err
+	var id string
+	var at, last int64
+	newest := map[string]int64{}
+	err := s.ofReports().read(ctx, reports.first(q.Limit*rowsPerMessage, newestFirst(col.Recorded)).streamed(), func() error {
+		if len(newest) >= q.Limit && at < last {
+			return errLimit
+		}
+		newest[id], last = max(newest[id], at), at
+		return nil
+	}, col.ID.To(&id), col.Recorded.To(&at))
+	ids := slices.SortedFunc(maps.Keys(newest), func(a, b string) int { return cmp.Or(cmp.Compare(newest[b], newest[a]), cmp.Compare(a, b)) })
+	return append([]string{}, ids[:min(len(ids), q.Limit)]...), err
 }
 
 // rowsPerMessage allows for RocketMQ's 16 retries with two errors each.

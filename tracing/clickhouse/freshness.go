@@ -78,19 +78,6 @@ func (s *Reader) steady(ctx context.Context) (*Reader, error) {
 	return &r, err
 }
 
-// allStored writes the buffered rows of the request's view to ClickHouse, and returns a Reader with a fixed view of the stored rows.
-// Use it when a missing row is evidence: the request's coverage includes the buffered rows, and a flush alone can miss the newest ones.
-func (s *Reader) allStored(ctx context.Context) (*Reader, error) {
-	v, err := s.view(ctx)
-	if err == nil && s.memory == nil {
-		err = v.writeHeld(ctx)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return s.onlyStored().steady(ctx)
-}
-
 // nextView takes a new view for the current API request. If the new view may lack rows that the previous one had,
 // nextView keeps the previous one, because the request may already have reported its coverage.
 func (s *Reader) nextView(ctx context.Context) (*view, error) {

@@ -27,10 +27,12 @@ func atOffsetsOf(ranges string) string {
 // queueOffsets holds a set of offsets for each queue.
 type queueOffsets map[trail.QueueRef]trail.Offsets
 
-func (all queueOffsets) add(queue trail.QueueRef, from, to int64) {
+// add adds some ranges to a queue. A queue without offsets has no entry.
+func (all queueOffsets) add(queue trail.QueueRef, ranges ...trail.Range) {
 	offsets := all[queue]
-	offsets.Add(from, to)
-	all[queue] = offsets
+	if offsets.AddAll(ranges); len(offsets) > 0 {
+		all[queue] = offsets
+	}
 }
 
 // hasMessage returns the condition for the messages at the offsets. It has no SQL.
@@ -48,6 +50,6 @@ func (s *Reader) offsetsIn(ctx context.Context, ranges scan) (queueOffsets, erro
 	var queue trail.QueueRef
 	var r trail.Range
 	all := queueOffsets{}
-	return all, s.each(ctx, ranges, func() { all.add(queue, r.From, r.To) },
+	return all, s.each(ctx, ranges.streamed(), func() { all.add(queue, r) },
 		append(queueFields(&queue), col.FromOffset.To(&r.From), col.ToOffset.To(&r.To))...)
 }

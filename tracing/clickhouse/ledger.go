@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -337,4 +338,19 @@ func (s *Reader) scansOfHashes(ctx context.Context, q trail.LedgerQuery, hashes 
 func listedFields(m *trail.Message) []expr.Output {
 	return []expr.Output{col.Keys.To(&m.Keys), col.ID.To(&m.ID), col.Broker.To(&m.Broker), col.Topic.To(&m.Topic), col.QueueID.To(&m.QueueID),
 		col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position), col.Tag.To(&m.Tag), col.Timing.To(&m.Timing), col.Appended.To(&m.AppendedMicros)}
+}
+
+// maxSubscriptions limits the result of Subscriptions. A group has more than one only while its consumers disagree.
+const maxSubscriptions = 100
+
+// Subscriptions implements trail.Ledger.
+func (s *Reader) Subscriptions(ctx context.Context, topic, group string, from, to int64) ([]string, error) {
+	var subscription string
+	seen := map[string]bool{}
+	err := s.each(ctx, deliveryRows.between(from, to, col.Topic.Is(topic), col.Group.Is(group)), func() { seen[subscription] = true },
+		col.Subscription.To(&subscription), expr.Count(new(int64)))
+	if len(seen) > maxSubscriptions {
+		return nil, fmt.Errorf("%w: the group has more than %d subscriptions", trail.ErrTooLarge, maxSubscriptions)
+	}
+	return append([]string{}, slices.Sorted(maps.Keys(seen))...), err
 }

@@ -3,6 +3,7 @@ package clickhouse
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,9 +12,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
-
-// storedInPeriod matches the messages of a LedgerQuery.
-var storedInPeriod = "topic = {topic:String} AND " + inTimeRange("appended", "from")
 
 // groupRanges matches the deliveries or settlements of a LedgerQuery's group and topic, each once.
 const groupRanges = "topic = {topic:String} AND group_name = {group:String} AND piece = 0"
@@ -45,9 +43,6 @@ FROM (
 
 // CountChains implements trail.Counter.
 func (s *Reader) CountChains(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, until int64) (c trail.Chains, err error) {
-	if s.memory != nil {
-		return s.countChainsInGo(ctx, q, of, until)
-	}
 	sql := strings.NewReplacer("$retry", expr.Quote(q.RetryTopics()[0]), "$until", expr.Micros(until), "$copies", copiesFrom(q, of).condition().SQL).Replace(chainsSQL)
 	err = s.stream(ctx, scanning(&c.Messages, &c.Dead, &c.Irregular, &c.Retries.From, &c.Retries.To, &c.Failed), sql, ledgerArgs(q)...)
 	return c, err
@@ -71,9 +66,6 @@ ASOF JOIN (
 
 // CountSendBacks implements trail.Counter.
 func (s *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery) (n trail.SendBacks, err error) {
-	if s.memory != nil {
-		return s.countSendBacksInGo(ctx, &q)
-	}
 	sentBack := outcomeIn(fate.SentBack).SQL
 	if q.Of != nil {
 		sentBack += fmt.Sprintf(" AND from_offset IN (SELECT queue_offset FROM %s WHERE topic = {topic:String} AND %s)",
@@ -89,9 +81,6 @@ func (s *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery) (n t
 
 // CountRecords implements trail.Counter.
 func (s *Reader) CountRecords(ctx context.Context, q trail.LedgerQuery, spans []trail.Span) (all []trail.RecordCount, err error) {
-	if s.memory != nil {
-		return s.countRecordsInGo(ctx, q, spans)
-	}
 	queues, from, to := spanBounds(spans)
 	count := func(table *heldTable, outcome, filtering string) string {
 		return fmt.Sprintf("WITH %s AS first, %s AS next, greatest(from_offset, first) AS lo, least(to_offset, next) AS hi"+
@@ -121,35 +110,80 @@ func (s *Reader) CountTags(ctx context.Context, q trail.LedgerQuery, broker stri
 	}, col.Tag.To(&tag), expr.Count(&n))
 }
 
+// A failure sums up some copies of a message.
+type failure struct {
+	newest int64 // twice the store time of the newest copy, plus 1 if that is a dead letter
+	failed int64 // the retries and dead letters, as opposed to replays
+	loose  int64
+}
+
+func (f *failure) fields(unnamed expr.Bool) []expr.Output {
+	return []expr.Output{col.Appended.Micros().Times(2).Plus(inDeadTopic.Number()).Max(&f.newest),
+		expr.CountIf(expr.Or(col.ReconsumeTimes.Above(0), inDeadTopic), &f.failed), expr.CountIf(unnamed, &f.loose)}
+}
+
+func (f *failure) add(more *failure) {
+	f.newest = max(f.newest, more.newest)
+	f.failed += more.failed
+	f.loose += more.loose
+}
+
+// An original identifies a stored message.
+type original struct {
+	broker   string
+	position int64
+}
+
 // CountFailed implements trail.Counter. It reads the topic's own rows only if some copies are loose; see trail.Origins.
-func (s *Reader) CountFailed(ctx context.Context, q trail.LedgerQuery, bounds []int64) (all []trail.FailedCount, err error) {
-	var c trail.FailedCount
-	var loose, anyLoose bool
+func (s *Reader) CountFailed(ctx context.Context, q trail.LedgerQuery, bounds []int64) ([]trail.FailedCount, error) {
 	unnamed, err := s.unnamed(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	if s.memory != nil {
-		return s.countFailedInGo(ctx, q, bounds, unnamed)
+	var of original
+	var f failure
+	failures := &fold[original, failure]{}
+	err = s.each(ctx, copiesOf(q), func() { failures.add(of, &f, (*failure).add) },
+		append(f.fields(unnamed), col.Broker.To(&of.broker), originPosition.To(&of.position))...)
+	if err == nil && slices.ContainsFunc(failures.values, func(f failure) bool { return f.failed > 0 && f.loose > 0 }) {
+		failures, err = s.failuresByID(ctx, q)
 	}
-	count := func(originals string) error {
-		all = nil
-		return s.stream(ctx, visiting(&c, []any{&c.Broker, &c.Bound, &c.Dead, &c.Messages, &loose}, func(c *trail.FailedCount) error {
-			all, anyLoose = append(all, *c), anyLoose || loose
-			return nil
-		}), fmt.Sprintf("SELECT broker, roundDown(origin, CAST(%s, 'Array(Int64)')) AS bound, dead, toInt64(count()), max(loose)"+
-			" FROM (%s) GROUP BY broker, bound, dead", expr.NumberArray(append([]int64{-1}, bounds...)), originals), ledgerArgs(q)...)
+	bounds = slices.Sorted(slices.Values(bounds))
+	var counts fold[trail.FailedCount, trail.FailedCount]
+	for i, of := range failures.keys {
+		if failures.values[i].failed == 0 {
+			continue
+		}
+		key := trail.FailedCount{Broker: of.broker, Bound: -1, Dead: failures.values[i].newest%2 == 1}
+		if after, _ := slices.BinarySearch(bounds, of.position+1); after > 0 {
+			key.Bound = bounds[after-1]
+		}
+		counts.at(key, func() trail.FailedCount { return key }).Messages++
 	}
-	failed := func(columns, keys string) string {
-		return fmt.Sprintf("SELECT %s, argMax(%s AS letter, (appended, position)) AS dead FROM %s WHERE %s GROUP BY %s"+
-			" HAVING max(reconsume_times > 0 OR letter)", columns, isDeadLetter, messagesTable, copiesOf(q).condition().SQL, keys)
+	return counts.values, err
+}
+
+// failuresByID finds the original of each of the group's copies by its message ID.
+func (s *Reader) failuresByID(ctx context.Context, q trail.LedgerQuery) (*fold[original, failure], error) {
+	var id string
+	var f failure
+	var byID fold[string, failure]
+	byOriginal := &fold[original, failure]{}
+	err := s.each(ctx, copiesOf(q), func() { byID.add(id, &f, (*failure).add) }, append(f.fields(expr.False), col.ID.To(&id))...)
+	if err != nil {
+		return byOriginal, err
 	}
-	err = count(failed("broker, "+originPosition.SQL+" AS origin, max("+unnamed.SQL+") AS loose", "broker, origin"))
-	if err == nil && anyLoose {
-		err = count(fmt.Sprintf("SELECT broker, origin, dead, toUInt8(0) AS loose FROM (SELECT id, broker, position AS origin FROM %s"+
-			" WHERE %s) AS sent INNER JOIN (%s) AS copies USING id LIMIT 1 BY id", messagesTable, storedInPeriod, failed("id", "id")))
+	hasCopies, err := s.withIDOf(ctx, copiesOf(q))
+	if err != nil {
+		return byOriginal, err
 	}
-	return all, err
+	var of original
+	return byOriginal, s.each(ctx, storedIn(q).and(hasCopies).streamed(), func() {
+		if i, isFirst := byID.index[id]; isFirst {
+			byOriginal.add(of, &byID.values[i], (*failure).add)
+			delete(byID.index, id) // a message that was sent twice counts once
+		}
+	}, col.Broker.To(&of.broker), col.Position.To(&of.position), col.ID.To(&id))
 }
 
 // Moves implements trail.Counter.

@@ -15,7 +15,7 @@ import (
 )
 
 // A store in memory has no server (ADR 14). Its queries see it as a snapshot of the shippers' rows that reaches back to the
-// beginning, so Go evaluates every scan. The files named *_memory.go replace the SQL that is not a scan.
+// beginning, so Go evaluates every scan.
 
 // A Memory describes a store in memory.
 type Memory struct {
@@ -38,8 +38,8 @@ func OpenInMemory(o Options, m Memory) (*Store, error) {
 	return &Store{o: o, memory: &memory{Memory: m, keepFor: o.KeepFor, rows: recent.NewArchive(m.Bytes)}}, nil
 }
 
-// errNoServer is the error of SQL in a store in memory. No query of a Reader should get that far.
-var errNoServer = errors.New("trail store: this needs ClickHouse, but the trail is in memory")
+// errNoServer is the error of SQL in a store in memory. Only the shortcuts of trail.Counter get that far.
+var errNoServer = fmt.Errorf("trail store: %w: this needs ClickHouse, but the trail is in memory", errors.ErrUnsupported)
 
 // beginning is the cut of a store in memory. It is earlier than any time that a query can name.
 const beginning = math.MinInt64 / 2

@@ -105,18 +105,11 @@ func writeMixedReports(t *testing.T, s *Reader) {
 // otherQuestions returns the queries that everydayQuestions does not have.
 func otherQuestions(ctx context.Context, s *Reader, from, to int64) map[string]func() (any, error) {
 	ledger := trail.LedgerQuery{Topic: "orders", Group: "billing", FromMicros: from, ToMicros: to}
-	spans := []trail.Span{{Broker: "broker-a", Range: trail.Range{From: 250, To: 420}}, {Broker: "broker-a", QueueID: 1, Range: trail.Range{From: 300, To: 302}}}
-	retries := trail.LedgerQuery{Topic: "%RETRY%billing", Group: "billing", FromMicros: from, ToMicros: to}
-	origins := &trail.Origins{Broker: "broker-a", Positions: trail.Range{To: 170 * second}}
-	for minute := at / minuteMicros * 60; minute*second < mixedEnd; minute += 60 {
-		origins.Minutes = append(origins.Minutes, minute)
-	}
 	var ids []string
 	for i := 0; i < mixedMessages; i += 3 {
 		ids = append(ids, mixedID(i))
 	}
 	period := trail.Query{FromMicros: from, ToMicros: to}
-	paid := trail.FollowUp{In: []trail.FlowStep{{Topic: "payments", Tag: "paid"}}, KeyPrefix: "key-"}
 	search := func(q trail.Query) func() (any, error) {
 		q.FromMicros, q.ToMicros, q.Limit = from, to, 300
 		return func() (any, error) {
@@ -130,57 +123,34 @@ func otherQuestions(ctx context.Context, s *Reader, from, to int64) map[string]f
 		}
 	}
 	selected := func(sel trail.Selection, after *trail.Message) func() (any, error) {
-		sel.Group, sel.Topics, sel.StoredToMicros = "billing", []string{"orders"}, to
+		sel.Group, sel.Topics = "billing", []string{"orders"}
+		return func() (any, error) { return result(s.Select(ctx, &sel, after)) }
+	}
+	scanSteps := func(q trail.StepScan) func() (any, error) {
+		q.Steps, q.FromMicros, q.ToMicros = []trail.FlowStep{{Topic: "orders"}, {Topic: "payments", Tag: "paid"}}, from, to
 		return func() (any, error) {
-			all, err := s.Select(ctx, &sel, after)
-			if err == trail.ErrNeverFollowed { // the scope hides the follow-ups
-				return err.Error(), nil
-			}
-			return all, err
+			return anyOrder(visited(func(visit func(*trail.Message) error) error { return s.ScanSteps(ctx, q, visit) }))
 		}
 	}
-	unfollowed := func(q trail.UnfollowedQuery) func() (any, error) {
-		q.Step, q.FromMicros, q.ToMicros = trail.FlowStep{Topic: "orders"}, from, to
-		return func() (any, error) {
-			return anyOrder(visited(func(visit func(*trail.Message) error) error { return s.Unfollowed(ctx, q, visit) }))
-		}
-	}
-	misses := func(m trail.Misses, err error) (any, error) {
-		return []any{m.Minutes, m.Unchecked, m.Uncertain, m.Examples}, err
-	}
-	deadline := trail.DeadlineQuery{Topic: "orders", FromMicros: from, ToMicros: to, WithinMicros: 2 * second, Examples: mixedMessages, KeyPrefix: "key-"}
 	reported := func(q trail.AttemptQuery) func() (any, error) {
 		q.Group, q.FromMicros, q.ToMicros, q.Limit = "billing", from, to, 200
 		return func() (any, error) { return result(s.Reported(ctx, q)) }
 	}
 	return map[string]func() (any, error){
-		"search a group":    search(trail.Query{Group: "billing", Tag: "new"}),
-		"search an error":   search(trail.Query{Error: "e1", Topic: "orders"}),
-		"find an error":     findError("no rate 1"),
-		"find a cause":      findError("timeout"),
-		"select":            selected(trail.Selection{Query: period}, &trail.Message{AppendedMicros: at + 90*second}),
-		"select IDs":        selected(trail.Selection{Query: period, IDs: ids}, nil),
-		"select acks":       selected(trail.Selection{Query: period, Acknowledged: true}, nil),
-		"select a client":   selected(trail.Selection{Query: period, Acknowledged: true, Consumers: []string{"c1"}}, nil),
-		"select stopped":    selected(trail.Selection{Query: period, Acknowledged: true, Unfollowed: &paid}, nil),
-		"acknowledgers":     func() (any, error) { return result(s.Acknowledgers(ctx, "billing", []string{"orders"}, from, to)) },
-		"unfollowed":        unfollowed(trail.UnfollowedQuery{FollowUp: paid, Part: 1, Parts: 2}),
-		"unfollowed keys":   unfollowed(trail.UnfollowedQuery{FollowUp: paid, Keys: []string{"key-20", "key-21", "key-22", "key-23", "key-24"}}),
-		"unfollowed traces": unfollowed(trail.UnfollowedQuery{FollowUp: trail.FollowUp{In: paid.In, ByTrace: true}}),
-		"unfollowed forms":  unfollowed(trail.UnfollowedQuery{FollowUp: trail.FollowUp{In: paid.In, Changes: trail.PrefixChanges{{From: "key-1", To: "key-2"}}}}),
-		"unfollowed IDs":    unfollowed(trail.UnfollowedQuery{FollowUp: trail.FollowUp{In: paid.In, Fields: []string{"orderSn"}}}),
-		"unmatched":         func() (any, error) { return misses(s.Unmatched(ctx, deadline, "payments")) },
-		"unconsumed":        func() (any, error) { return misses(s.Unconsumed(ctx, deadline, "billing")) },
-		"settles":           func() (any, error) { return result(s.Settles(ctx, "orders", "billing", from, to)) },
-		"chains":            func() (any, error) { return result(s.CountChains(ctx, ledger, origins, at+150*second)) },
-		"send-backs": func() (any, error) {
-			return result(s.CountSendBacks(ctx, trail.SendBackQuery{LedgerQuery: ledger, Spans: spans, LateMicros: second}))
-		},
-		"send-backs of retries": func() (any, error) {
-			return result(s.CountSendBacks(ctx, trail.SendBackQuery{LedgerQuery: retries, Spans: spans, Of: origins, Originals: ledger}))
-		},
-		"count of records": func() (any, error) { return anyOrder(s.CountRecords(ctx, ledger, spans)) },
-		"count of failed":  func() (any, error) { return anyOrder(s.CountFailed(ctx, ledger, []int64{90 * second, 30 * second})) },
+		"search a group":       search(trail.Query{Group: "billing", Tag: "new"}),
+		"search an error":      search(trail.Query{Error: "e1", Topic: "orders"}),
+		"find an error":        findError("no rate 1"),
+		"find a cause":         findError("timeout"),
+		"select":               selected(trail.Selection{Query: period}, &trail.Message{AppendedMicros: at + 90*second}),
+		"select IDs":           selected(trail.Selection{Query: period, IDs: ids}, nil),
+		"select acks":          selected(trail.Selection{Query: period, Acknowledged: true}, nil),
+		"select a client":      selected(trail.Selection{Query: period, Acknowledged: true, Consumers: []string{"c1"}}, nil),
+		"steps":                scanSteps(trail.StepScan{Identify: true, Undelivered: true}),
+		"steps with some keys": scanSteps(trail.StepScan{Among: []string{"key-20", "key-21", "key-22", "key-23", "key-24"}}),
+		"steps by trace":       scanSteps(trail.StepScan{ByTrace: true}),
+		"steps with IDs":       scanSteps(trail.StepScan{WithIDs: true}),
+		"acknowledgers":        func() (any, error) { return result(s.Acknowledgers(ctx, "billing", []string{"orders"}, from, to)) },
+		"count of failed":      func() (any, error) { return anyOrder(s.CountFailed(ctx, ledger, []int64{90 * second, 30 * second})) },
 		"nearby repeats": func() (any, error) {
 			q := trail.HistoryQuery{FromMicros: from, ToMicros: to, Nearby: true}
 			return visited(func(visit func(*trail.Copies) error) error { return s.Repeats(ctx, q, visit) })
@@ -257,7 +227,7 @@ func TestAStoreInMemoryGivesTheSameAnswers(t *testing.T) {
 		want := answers(t, allQuestions(trail.Pin(t.Context()), server.Read(scope)))
 		compareAnswers(t, name, answers(t, allQuestions(trail.Pin(t.Context()), inMemory.Read(scope))), want)
 		for question, lines := range want {
-			isOneValue := slices.Contains([]string{"hottest key", "settles", "has reports"}, question)
+			isOneValue := slices.Contains([]string{"hottest key", "has reports"}, question)
 			if name == "everything" && len(lines) < 3 && !isOneValue {
 				t.Errorf("%s: the answer %v shows nothing", question, lines)
 			}
@@ -277,7 +247,9 @@ func TestEveryQueryIsCompared(t *testing.T) {
 	}
 	for method := range reflect.TypeFor[*Reader]().Methods() {
 		_, ofStore := reflect.TypeFor[*Store]().MethodByName(method.Name)
-		isQuery := !ofStore && method.Type.NumIn() > 1
+		// A store in memory declines these, and test/reconciliation compares them with the records.
+		isShortcut := slices.Contains([]string{"CountChains", "CountSendBacks", "CountRecords"}, method.Name)
+		isQuery := !ofStore && !isShortcut && method.Type.NumIn() > 1
 		if isQuery && !strings.Contains(source, "s."+method.Name+"(") && !strings.Contains(source, "s."+method.Name+",") {
 			t.Errorf("no question calls Reader.%s", method.Name)
 		}
@@ -315,11 +287,11 @@ func TestRowsBeyondTheLimitAreAGap(t *testing.T) {
 		t.Errorf("in the earlier request: %+v: %v", m, err)
 	}
 	stopped, err := visited(func(visit func(*trail.Message) error) error {
-		return s.Unfollowed(early, trail.UnfollowedQuery{Step: trail.FlowStep{Topic: testMessage(0).Topic}, FromMicros: at, ToMicros: mixedEnd,
-			FollowUp: trail.FollowUp{In: []trail.FlowStep{{Topic: "nowhere"}}}}, visit)
+		oldest := trail.StepScan{Steps: []trail.FlowStep{{Topic: testMessage(0).Topic}}, FromMicros: at, ToMicros: mixedEnd, Identify: true}
+		return s.ScanSteps(early, oldest, visit)
 	})
 	if err != nil || len(stopped) != 1 || stopped[0].ID != first.ID {
-		t.Errorf("the earlier request finds %d messages without a follow-up: %v", len(stopped), err)
+		t.Errorf("the earlier request finds %d messages of the step: %v", len(stopped), err)
 	}
 }
 

@@ -194,7 +194,7 @@ func (c *nativeColumn) scan(row int, field any) bool {
 	case *proto.ColFixedStr:
 		return assign(field, string(values.Row(row)))
 	case *proto.ColArr[string]:
-		return assign(field, append([]string{}, values.Row(row)...))
+		return assign(field, values.RowAppend(row, []string{}))
 	case *proto.ColArr[int64]:
 		return assign(field, values.RowAppend(row, []int64{}))
 	case *proto.ColMap[string, string]:

@@ -19,9 +19,6 @@ type statement struct {
 	// streams allows a result of any length, which the server sends while it computes it. The query can then fail after it has
 	// returned rows.
 	streams bool
-	// manyGroups is for a GROUP BY with a group for each message. It runs on one thread, because each thread would hold all groups,
-	// and uses the disk when it has to.
-	manyGroups bool
 	// native makes the rows a *nativeRows, which is faster than the driver's but knows fewer types. A stream is always native.
 	native bool
 	// ignoresHeld is set if the rows that the shippers hold do not matter, or the caller reads them from memory.
@@ -148,9 +145,6 @@ func (s *Reader) execute(ctx context.Context, st statement, f func(driver.Rows) 
 	if st.streams {
 		settings = s.streamLimits(timeout)
 	}
-	if st.manyGroups {
-		settings["max_threads"], settings["max_bytes_before_external_group_by"] = 1, s.o.QueryMemory/3
-	}
 	if st.streams || st.native {
 		open = s.queryNative
 	}
@@ -167,7 +161,7 @@ func (s *Reader) execute(ctx context.Context, st statement, f func(driver.Rows) 
 	}
 	if err != nil {
 		s.noteFailure(err)
-		return fmt.Errorf("trail store: %w", err)
+		return queryError(err)
 	}
 	defer rows.Close()
 	for rows.Next() {
@@ -177,7 +171,7 @@ func (s *Reader) execute(ctx context.Context, st statement, f func(driver.Rows) 
 	}
 	if err := s.asShardDown(rows.Err()); err != nil {
 		partialOf(ctx).noteLateError(err)
-		return fmt.Errorf("trail store: %w", err)
+		return queryError(err)
 	}
 	return nil
 }
@@ -196,4 +190,24 @@ func (s *Store) start(ctx context.Context, open func(context.Context, string, ..
 		rows, err = open(ctx, sql, args...)
 	}
 	return rows, s.asShardDown(err)
+}
+
+// A limitError is the error of a query that has exceeded one of its limits.
+type limitError struct {
+	limit error // trail.ErrTimedOut or trail.ErrTooLarge
+	cause error
+}
+
+func (e limitError) Error() string   { return e.limit.Error() + ": " + reason(e.cause) }
+func (e limitError) Unwrap() []error { return []error{e.limit, e.cause} }
+
+// queryError returns the error that callers get for one of the server.
+func queryError(err error) error {
+	switch {
+	case hasCode(err, codeTimeout):
+		return limitError{trail.ErrTimedOut, err}
+	case hasCode(err, codeMemory, codeTooManyRows, codeTooManyBytes):
+		return limitError{trail.ErrTooLarge, err}
+	}
+	return fmt.Errorf("trail store: %w", err)
 }

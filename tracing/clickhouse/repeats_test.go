@@ -10,7 +10,9 @@ import (
 func TestDroppedIDLeadsToItsOriginal(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "selection", func(b trail.Sink) {
-		(&deadlineRows{Sink: b}).message("first", "orders", 0, 1)
+		m := testMessage(1)
+		m.ID, m.AppendedMicros = "first", at+second
+		b.Message(&m)
 		for _, r := range [][3]string{{"second", trail.RepeatDropped, "first"}, {"first", trail.RepeatedAs, "second"}} {
 			b.Step(&trail.StoredStep{RecordedMicros: at + 2*second, Step: trail.Step{ID: r[0], Name: r[1], Topic: "orders",
 				AtMicros: at + 2*second, Status: "Ok", Source: "broker", Detail: "broker-a " + r[2], Error: trail.RepeatChanged}})

@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
@@ -43,9 +41,7 @@ func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.
 	for _, condition := range []func() (expr.Bool, error){
 		func() (expr.Bool, error) { return s.matchesQuery(ctx, &q) },
 		func() (expr.Bool, error) { return s.deliveredTo(ctx, &q, q.FromMicros) },
-		func() (expr.Bool, error) { return s.inSelectedTime(ctx, sel) },
 		func() (expr.Bool, error) { return s.withSelectedReports(ctx, sel) },
-		func() (expr.Bool, error) { return s.withoutFollowUp(ctx, sel) },
 	} {
 		holds, err := condition()
 		if err != nil {
@@ -56,6 +52,14 @@ func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.
 	if len(sel.IDs) > 0 {
 		copies = copies.and(col.ID.In(sel.IDs...))
 	}
+	if sel.Acknowledged {
+		return s.selectAcknowledged(ctx, sel, copies, after)
+	}
+	return s.pageOfCopies(ctx, copies.and(col.Appended.Between(q.FromMicros, q.ToMicros)), after)
+}
+
+// pageOfCopies returns up to trail.HistoryRows copies of a scan that follow one, or the first ones if that is nil.
+func (s *Reader) pageOfCopies(ctx context.Context, copies scan, after *trail.Message) ([]trail.Message, error) {
 	if after != nil {
 		copies = copies.and(cursor{after.AppendedMicros, after.Position, after.Broker}.newer())
 	}
@@ -67,15 +71,7 @@ func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.
 	for i := range all {
 		all[i].OffsetID = offsetID(all[i].OffsetID, all[i].Position)
 	}
-	return all, asLimitError(err)
-}
-
-// inSelectedTime matches the copies that were stored in a selection's time range, or acknowledged in it if that is selected.
-func (s *Reader) inSelectedTime(ctx context.Context, sel *trail.Selection) (expr.Bool, error) {
-	if !sel.Acknowledged {
-		return col.Appended.Between(sel.Query.FromMicros, sel.Query.ToMicros), nil
-	}
-	return s.joined(acknowledgedBy(sel), func() (expr.Bool, error) { return s.acknowledgedInGo(ctx, sel) })
+	return all, err
 }
 
 // withSelectedReports is byReports for a selection, which must not be incomplete.
@@ -92,67 +88,6 @@ func (s *Reader) withSelectedReports(ctx context.Context, sel *trail.Selection) 
 		return expr.False, fmt.Errorf("%w: too many messages have errors; select one error, or a shorter range of acknowledgments", trail.ErrTooLarge)
 	}
 	return expr.False, fmt.Errorf("%s; start the range after that", missing.Reason)
-}
-
-// acknowledgedRanges has the ranges that the group acknowledged in the time range.
-//
-// After a leader change, the start of a queue's first commit may be unknown. It is then where the previous settlement
-// of that queue ended. If the trail has none, it is older than the queue's messages in the trail.
-const acknowledgedRanges = `(
-SELECT broker, topic, queue_id, from_offset, to_offset, client FROM $settlements AND $acked AND from_offset >= 0
-UNION ALL
-SELECT broker, topic, queue_id, greatest(previous_end, to_offset - $most), to_offset, client FROM (
-	SELECT $queue AS q, broker, topic, queue_id, to_offset, client, position FROM $settlements AND $acked AND from_offset < 0
-) AS open ASOF LEFT JOIN (
-	SELECT $queue AS q, to_offset AS previous_end, position AS previous_position FROM $settlements
-		AND $moves AND at < $to
-		AND $queue IN (SELECT $queue FROM $settlements AND $acked AND from_offset < 0)
-) AS previous ON open.q = previous.q AND open.position > previous.previous_position)`
-
-// failedRanges has the ranges that the group sent back, unless it has moved back to them since.
-const failedRanges = `(
-SELECT broker, topic, queue_id, from_offset, to_offset FROM (
-	SELECT $queue AS q, broker, topic, queue_id, from_offset, to_offset, position FROM $settlements
-		AND $sentBack AND from_offset >= 0 AND at < $to
-) AS failed LEFT JOIN (
-	SELECT $queue AS q, argMax(to_offset, position) AS rewound_to, max(position) AS rewound_position FROM $settlements
-		AND $rewound AND at < $to GROUP BY q
-) AS rewound USING q WHERE position > rewound_position OR from_offset < rewound_to OR rewound_position = 0)`
-
-// maxOpenRange limits a range with an unknown start. It exceeds the number of messages in any selection.
-const maxOpenRange = 1_000_000
-
-// acknowledgedBy returns the SQL condition for the copies that the group's consumers acknowledged in the time range.
-//
-// A remoting consumer acknowledges by committing an offset, which also passes the messages that it has sent back. An
-// ordered one stores the dead letter itself just before it commits, which leaves no sent-back settlement.
-//
-// Unlike fate.Of, this does not require a delivery to the committing client. A replay must not leave out a message that
-// a bad consumer committed, even if the journal has lost its delivery.
-func acknowledgedBy(sel *trail.Selection) string {
-	from, to, ofGroup := sel.Query.FromMicros, sel.Query.ToMicros, rangesOfGroup(sel.Group, sel.Topics)
-	expand := strings.NewReplacer("$settlements", settlementsTable+" WHERE "+ofGroup.SQL,
-		"$acked", expr.And(outcomeIn(fate.Acknowledged), col.At.Between(from, to)).SQL, "$sentBack", outcomeIn(fate.SentBack).SQL,
-		"$moves", outcomeIn(fate.Acknowledged, fate.Began, fate.Reset, fate.Rewound).SQL, "$rewound", outcomeIn(fate.Rewound).SQL,
-		"$queue", "cityHash64(broker, topic, queue_id)", "$most", strconv.Itoa(maxOpenRange), "$to", expr.Micros(to)).Replace
-	acks := expand(acknowledgedRanges)
-	acknowledged := atOffsetsOf(acks)
-	if len(sel.Consumers) > 0 {
-		// If a settlement does not name its consumer, the consumer that received the message has made it.
-		theirs := col.Client.In(sel.Consumers...)
-		received := deliveryRows.between(from-time.Hour.Microseconds(), to, ofGroup, theirs)
-		acknowledged = fmt.Sprintf("(%s OR %s AND %s)", atOffsetsOf(acks+" WHERE "+theirs.SQL), atOffsetsOf(acks+" WHERE client = ''"),
-			atOffsetsOf(deliveriesTable+" WHERE "+received.condition().SQL))
-	}
-	died := deadLettersAround(sel)
-	return fmt.Sprintf("(%s AND %s AND NOT (%s) AND (origin_topic != '' OR id NOT IN (%s)))", acknowledged, col.Appended.Before(to).SQL,
-		atOffsetsOf(expand(failedRanges)), died.sql(col.ID.To(new(string))))
-}
-
-// deadLettersAround returns the scan for the dead letters that an acknowledgment in a selection's time range may have followed.
-func deadLettersAround(sel *trail.Selection) scan {
-	return messageRows.between(sel.Query.FromMicros-minuteMicros, sel.Query.ToMicros, col.Topic.Is(trail.DeadPrefix+sel.Group),
-		col.OriginTopic.In(sel.Topics...))
 }
 
 // outcomeIn returns the condition for the settlements of some kinds.

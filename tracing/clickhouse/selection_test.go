@@ -13,7 +13,7 @@ func TestSelect(t *testing.T) { inEachStore(t, testSelect) }
 func testSelect(t *testing.T, s *Reader) {
 	const retry = "%RETRY%billing"
 	write(t, s, "selection", func(b trail.Sink) {
-		w := &deadlineRows{Sink: b}
+		w := &timedRows{Sink: b}
 		by := func(client string) func(*trail.StoredSettlement) {
 			return func(s *trail.StoredSettlement) { s.Client = client }
 		}
@@ -74,7 +74,7 @@ func TestSelectAfterALeaderChangeAndAReset(t *testing.T) {
 
 func testSelectAfterALeaderChangeAndAReset(t *testing.T, s *Reader) {
 	write(t, s, "selection", func(b trail.Sink) {
-		w, position := &deadlineRows{Sink: b}, int64(0)
+		w, position := &timedRows{Sink: b}, int64(0)
 		settle := func(outcome string, from, to, when int64) {
 			position++
 			w.settle(outcome, "orders", from, to, when, func(s *trail.StoredSettlement) { s.Position = position })
@@ -99,7 +99,7 @@ func TestHiddenKeys(t *testing.T) { inEachStore(t, testHiddenKeys) }
 
 func testHiddenKeys(t *testing.T, s *Reader) {
 	write(t, s, "hidden", func(b trail.Sink) {
-		w := &deadlineRows{Sink: b}
+		w := &timedRows{Sink: b}
 		for topic, change := range map[string]func(*trail.StoredMessage){
 			"orders": nil, "refunds": nil, "RMQ_SYS_TRACE_TOPIC": nil, "%RETRY%unknown": nil,
 			"%DLQ%billing":   func(m *trail.StoredMessage) { m.OriginTopic = "orders" },
@@ -136,4 +136,38 @@ func testHiddenKeys(t *testing.T, s *Reader) {
 			t.Errorf("a rejection for %s has the details %v", e.Topic, e.Detail)
 		}
 	}
+}
+
+// timedRows writes the rows of a test. All times are in seconds after the constant at.
+type timedRows struct {
+	trail.Sink
+	n int
+}
+
+func (w *timedRows) message(id, topic string, offset, stored int64, change ...func(*trail.StoredMessage)) {
+	w.n++
+	m := testMessage(w.n)
+	m.ID, m.Topic, m.QueueID, m.QueueOffset, m.AppendedMicros = id, topic, 1, offset, at+stored*second
+	for _, f := range change {
+		f(&m)
+	}
+	w.Message(&m)
+}
+
+func (w *timedRows) settle(outcome, topic string, from, to, when int64, change ...func(*trail.StoredSettlement)) {
+	s := someSettlement
+	s.Outcome, s.Topic, s.From, s.To, s.AtMicros, s.Position = outcome, topic, from, to, at+when*second, when
+	for _, f := range change {
+		f(&s)
+	}
+	w.Settlement(&s)
+}
+
+func (w *timedRows) deliver(topic string, from, to, when int64, change ...func(*trail.StoredDelivery)) {
+	d := someDelivery
+	d.Topic, d.From, d.To, d.SentMicros, d.Filtered, d.Skipped = topic, from, to, at+when*second, 0, nil
+	for _, f := range change {
+		f(&d)
+	}
+	w.Delivery(&d)
 }

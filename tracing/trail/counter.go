@@ -4,6 +4,8 @@ import "context"
 
 // A Counter aggregates a consumer group's records in the store. The size of its results does not depend on the number of
 // messages. Its spans must be in different queues of one broker group.
+//
+// CountChains, CountSendBacks and CountRecords only save reading records. A store without a server returns errors.ErrUnsupported.
 type Counter interface {
 	// CountChains summarizes the copies that of selects. Chains with a copy from untilMicros or later are irregular.
 	CountChains(ctx context.Context, q LedgerQuery, of *Origins, untilMicros int64) (Chains, error)

@@ -34,3 +34,9 @@ func Expected(err error, started time.Time) bool {
 	_, starting := errors.AsType[Starting](err)
 	return starting || time.Since(started) < StartGrace
 }
+
+// ErrTooLarge is wrapped by the error of a query that exceeded the store's limit on memory or rows.
+var ErrTooLarge = errors.New("the query is too large")
+
+// ErrTimedOut is wrapped by the error of a query that exceeded the store's limit on time. The store may only have been busy.
+var ErrTimedOut = errors.New("the query timed out")

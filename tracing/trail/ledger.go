@@ -33,6 +33,9 @@ type Ledger interface {
 	Deliveries(ctx context.Context, q LedgerQuery, spans []Span, visit func(d *Delivery, part Range) error) error
 	// Settlements is like Deliveries. It sets only the queue, the range, the outcome, the client, the time and the position.
 	Settlements(ctx context.Context, q LedgerQuery, spans []Span, visit func(s *Settlement, part Range) error) error
+	// Subscriptions returns the subscriptions with which a group received messages of a topic in a time range, as
+	// deliveries record them.
+	Subscriptions(ctx context.Context, topic, group string, fromMicros, toMicros int64) ([]string, error)
 	// Identify visits the messages at the given offsets of a span. It sets only QueueOffset, ID, Keys, Tag and
 	// AppendedMicros.
 	Identify(ctx context.Context, q LedgerQuery, span Span, offsets []int64, visit func(*Message)) error

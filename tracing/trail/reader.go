@@ -241,7 +241,6 @@ const MaxLifecycles = 25
 type Reader interface {
 	BusinessIDs
 	Changes
-	Deadlines
 	Finder
 	Flows
 	Groups

@@ -23,10 +23,6 @@ type Selection struct {
 	Acknowledged bool
 	Consumers    []string // with Acknowledged, the client IDs that acknowledged; empty for all
 	IDs          []string // if not empty, the message IDs
-	// Unfollowed, if not nil, selects the messages of which no key has this follow-up. They must have been stored from
-	// Query.FromMicros to StoredToMicros.
-	Unfollowed     *FollowUp
-	StoredToMicros int64
 }
 
 // An Acknowledger is a consumer that acknowledged messages in a time range.

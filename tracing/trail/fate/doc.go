@@ -1,5 +1,5 @@
 // Package fate decides what became of one stored copy of a message in one consumer group. Verdicts, reconciliations,
-// replays, reviews and spans all use it. docs/verdicts.md describes the evidence that each kind of client leaves.
+// replays, reviews, alert rules and spans all use it. docs/verdicts.md describes the evidence that each kind of client leaves.
 //
 // The broker never sees a handler. A delivery shows only that a client may have run its handler, because clients
 // prefetch messages and drop them when they lose a queue. An offset commit shows only that the committing client is

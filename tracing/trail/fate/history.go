@@ -2,6 +2,7 @@ package fate
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 )
@@ -15,6 +16,9 @@ const (
 	// send-back has failed or timed out. The broker may have stored that send-back nevertheless.
 	LocalRetryMicros = int64(5 * time.Second / time.Microsecond)
 )
+
+// Never is the time of something that has not happened.
+const Never = int64(math.MaxInt64)
 
 // Reasons why a handler may have finished a message more often than the acknowledgments show.
 const (
@@ -54,6 +58,8 @@ type History struct {
 	Received, Excluded, Unlisted, Committed, Advanced, Returned Event
 
 	sentBack bool
+	// These describe the first acknowledgment by a client that had received the copy, and the first return.
+	firstAckAt, firstAckPosition, firstReturnPosition int64
 }
 
 func (c *Copy) sort() {
@@ -65,7 +71,6 @@ func (c *Copy) sort() {
 // History sums up the copy's events.
 func (c *Copy) History() (h History) {
 	c.sort()
-	var firstAck int64
 	for i := range c.Events {
 		e := &c.Events[i]
 		if i > 0 && *e == c.Events[i-1] { // the trail has the row twice
@@ -80,6 +85,9 @@ func (c *Copy) History() (h History) {
 		case k.Excludes():
 			h.Excluded = *e
 		case k.Returns():
+			if h.Returned.Kind == 0 || e.Position < h.firstReturnPosition {
+				h.firstReturnPosition = e.Position
+			}
 			h.Returned = *e
 		case k.Advances() && e.Position >= h.Advanced.Position:
 			h.Advanced = *e
@@ -93,7 +101,10 @@ func (c *Copy) History() (h History) {
 			if h.Least == 0 || d.At > h.Acked.At {
 				h.Least++
 			}
-			h.Ack, h.Acked, firstAck = *e, *d, cmp.Or(firstAck, e.At)
+			if h.Ack.Kind == 0 {
+				h.firstAckAt, h.firstAckPosition = e.At, e.Position
+			}
+			h.Ack, h.Acked = *e, *d
 		}
 	}
 	h.Doubt = Redelivered
@@ -107,7 +118,7 @@ func (c *Copy) History() (h History) {
 	// send-backs, so no acknowledgment of such a copy proves a success.
 	if h.sentBack || c.Retried && !h.Popped {
 		h.Least = 0
-		if h.Most == 1 && (h.Popped || firstAck > 0 && firstAck-h.Acked.At < LocalRetryMicros) {
+		if h.Most == 1 && (h.Popped || h.firstAckAt > 0 && h.firstAckAt-h.Acked.At < LocalRetryMicros) {
 			h.Most = 0
 		} else if h.Most == 1 {
 			h.Doubt = LocalRetry
@@ -145,6 +156,29 @@ func (c *Copy) acknowledges(ack *Event) (d *Event) {
 
 // Consumed reports whether a client received the copy and acknowledged it, without a recorded failure.
 func (h *History) Consumed() bool { return h.Ack.Kind != 0 && h.Returned.Kind == 0 }
+
+// ConsumedAt returns when Consumed first held, or Never. A group that has moved back since, and has failed then, was still in time.
+func (h *History) ConsumedAt() int64 {
+	hadFailed := h.Returned.Kind != 0 && h.firstReturnPosition <= h.firstAckPosition // the leaders' clocks can differ
+	if h.Ack.Kind == 0 || hadFailed {
+		return Never
+	}
+	return h.firstAckAt
+}
+
+// SkippedAt returns when the group was first moved past the copy on purpose, or Never. It is 0 if the group started after the copy.
+func (c *Copy) SkippedAt() int64 {
+	at := Never
+	for i := range c.Events {
+		switch e := &c.Events[i]; e.Kind {
+		case Began:
+			return 0
+		case Reset:
+			at = min(at, e.At)
+		}
+	}
+	return at
+}
 
 // Consumer returns the client that consumed the copy, or "" unless both the delivery and the acknowledgment name it.
 func (h *History) Consumer() string {

@@ -10,6 +10,7 @@ import (
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/deadline"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -42,11 +43,13 @@ func PreviewRule(c *call.Call, _ *call.None, b *api.PreviewRule) (*api.RulePrevi
 	}
 	to := time.Now().Truncate(time.Minute).Add(time.Minute)
 	from := to.Add(-(previewHours + 1) * time.Hour) // one more hour fills the first window
-	replay := previewCounts
+	var out api.RulePreview
 	if rule.HasDeadline() {
-		replay = previewMisses
+		group, _ := c.Broker.InspectGroup(rule.Group)
+		out, err = previewMisses(ctx, c.Trail, rule, group, from, to)
+	} else {
+		out, err = previewCounts(ctx, c.Trail, rule, from, to)
 	}
-	out, err := replay(ctx, c.Trail, rule, from, to)
 	if err != nil {
 		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
 			Detail: call.Clip(trail.ErrorText(err)), Next: "try again, or save the rule without a preview", Cause: err}
@@ -100,7 +103,7 @@ func periodsOf(from time.Time, marked []bool) (periods []api.RulePeriod) {
 // previewMisses applies a rule with a deadline to a time range. It queries an hour at a time, so that it needs no more
 // memory than a rule with the longest window. It starts with the newest hour, skips those without messages, and marks
 // those that it has no time for as unknown. The result's NoData is a code.
-func previewMisses(ctx context.Context, reader trail.Reader, r *policy.Compiled, from, to time.Time) (api.RulePreview,
+func previewMisses(ctx context.Context, reader trail.Reader, r *policy.Compiled, group inspect.Group, from, to time.Time) (api.RulePreview,
 	error) {
 	if _, off := reader.(call.NoTrail); off { // its empty results would look like a gap
 		return api.RulePreview{}, call.ErrNoTrail
@@ -126,7 +129,7 @@ func previewMisses(ctx context.Context, reader trail.Reader, r *policy.Compiled,
 		if slices.ContainsFunc(stored.Histogram, func(b trail.Bucket) bool {
 			return b.Count > 0 && b.AtMicros >= earliest && b.AtMicros < end.UnixMicro()
 		}) {
-			result, err = engine.CheckDeadline(ctx, reader, r, start, end, 0)
+			result, err = engine.CheckDeadline(ctx, reader, r, group, start, end, 0)
 		} else if !coverage.Prove(trail.Need{Source: trail.SourceLog, FromMicros: earliest, ToMicros: end.UnixMicro()}).Holds() {
 			result.Unknown = deadline.Gap
 		}

@@ -194,15 +194,7 @@ func (NoTrail) Settlements(context.Context, trail.LedgerQuery, []trail.Span, fun
 	return ErrNoTrail
 }
 
-func (NoTrail) Settles(context.Context, string, string, int64, int64) (bool, error) {
-	return false, ErrNoTrail
-}
-
 func (NoTrail) Stored(context.Context, trail.LedgerQuery, int64) ([]trail.Tally, error) {
-	return nil, ErrNoTrail
-}
-
-func (NoTrail) Subscriptions(context.Context, string, string, int64, int64) ([]string, error) {
 	return nil, ErrNoTrail
 }
 
@@ -218,14 +210,6 @@ func (NoTrail) Traffic(context.Context, int64, int64) (trail.Traffic, error) {
 	return trail.Traffic{}, ErrNoTrail
 }
 
-func (NoTrail) Unconsumed(context.Context, trail.DeadlineQuery, string) (trail.Misses, error) {
-	return trail.Misses{}, ErrNoTrail
-}
-
-func (NoTrail) Unmatched(context.Context, trail.DeadlineQuery, string) (trail.Misses, error) {
-	return trail.Misses{}, ErrNoTrail
-}
-
 func (NoTrail) WithKeys(context.Context, trail.LedgerQuery, []string, func(key string, m *trail.Message) error) error {
 	return ErrNoTrail
 }
@@ -238,6 +222,10 @@ func (NoTrail) Handlings(context.Context, []trail.Message) (trail.Sample, error)
 	return trail.Sample{}, ErrNoTrail
 }
 
-func (NoTrail) Unfollowed(context.Context, trail.UnfollowedQuery, func(*trail.Message) error) error {
+func (NoTrail) ScanSteps(context.Context, trail.StepScan, func(*trail.Message) error) error {
 	return ErrNoTrail
+}
+
+func (NoTrail) Subscriptions(context.Context, string, string, int64, int64) ([]string, error) {
+	return nil, ErrNoTrail
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/contrailmq/contrail/diagnostics/flows"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
@@ -74,7 +75,7 @@ func unindexedObstacle(ctx context.Context, c *call.Call, out *api.Flows, topic 
 	}
 	var lacking uint64
 	err := c.Trail.StepShapes(ctx, out.FromMicros, out.ToMicros, []string{topic}, func(shape *trail.StepShape) {
-		if m := &shape.Message; !m.Hidden() && new(trail.FollowUp).MayCarryMore(m) {
+		if m := &shape.Message; !m.Hidden() && new(followup.Expectation).MayCarryMore(m) {
 			lacking += shape.Count
 		}
 	})

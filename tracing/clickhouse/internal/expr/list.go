@@ -19,15 +19,6 @@ type Predicate struct {
 	Holds func(string) bool // nil if only the server can evaluate it
 }
 
-// Not negates the predicate.
-func (p Predicate) Not() Predicate {
-	negated := Predicate{SQL: "NOT (" + p.SQL + ")"}
-	if p.Holds != nil {
-		negated.Holds = func(k string) bool { return !p.Holds(k) }
-	}
-	return negated
-}
-
 // List returns the expression for the column.
 func (t Texts) List() TextList {
 	return TextList{string(t), func(s *recent.Segment) func(int) []string {
@@ -48,38 +39,14 @@ func (t Text) Words() TextList {
 	return TextList{"splitByChar(' ', " + t.SQL + ")", apply(t.Eval, func(text string) []string { return strings.Split(text, " ") })}
 }
 
-// Alone returns the list that has only the text.
-func (t Text) Alone() TextList {
-	return TextList{"[" + t.SQL + "]", apply(t.Eval, func(text string) []string { return []string{text} })}
-}
-
-// Map returns the list that an SQL template and a function both describe. In the template, $1 stands for l.
-func (l TextList) Map(template string, f func([]string) []string) TextList {
-	return TextList{fill(template, l.SQL), apply(l.Eval, f)}
-}
-
 // Filter returns the elements for which a predicate holds.
 func (l TextList) Filter(p Predicate) TextList {
 	kept := TextList{SQL: "arrayFilter(k -> " + p.SQL + ", " + l.SQL + ")"}
 	if p.Holds != nil {
-		fails := p.Not().Holds
+		fails := func(text string) bool { return !p.Holds(text) }
 		kept.Eval = apply(l.Eval, func(all []string) []string { return slices.DeleteFunc(slices.Clone(all), fails) })
 	}
 	return kept
-}
-
-// Any matches the rows in which a predicate holds for some element.
-func (l TextList) Any(p Predicate) Bool {
-	c := OnServer("arrayExists(k -> " + p.SQL + ", " + l.SQL + ")")
-	if p.Holds != nil {
-		c.Eval = apply(l.Eval, func(all []string) bool { return slices.ContainsFunc(all, p.Holds) })
-	}
-	return c
-}
-
-// NotEmpty matches the rows in which the list has an element.
-func (l TextList) NotEmpty() Bool {
-	return Bool{SQL: "notEmpty(" + l.SQL + ")", Eval: apply(l.Eval, func(all []string) bool { return len(all) > 0 })}
 }
 
 // To returns the output that stores the elements in dest, as a new slice that is never nil.

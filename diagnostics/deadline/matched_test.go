@@ -8,12 +8,15 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/trailtest"
 )
 
 // idTrail holds messages in memory.
 type idTrail struct {
-	trail.Deadlines
+	Trail
+	gaps     []trail.Gap
 	hasher   *trail.IDHasher
 	messages []trail.Message
 }
@@ -22,7 +25,7 @@ func (t *idTrail) IDHasher() *trail.IDHasher { return t.hasher }
 
 func (t *idTrail) send(topic string, at int64, field string, number int) {
 	ids := trail.IDSet{State: businessid.Complete, Fields: []string{field}, Hashes: []int64{t.hasher.Hash(fmt.Sprint(number))}}
-	t.messages = append(t.messages, trail.Message{Topic: topic, AppendedMicros: at, IDs: ids})
+	t.messages = append(t.messages, trail.Message{ID: fmt.Sprint(len(t.messages)), Topic: topic, AppendedMicros: at, IDs: ids})
 }
 
 func (t *idTrail) each(from, to int64, includes func(topic string) bool, visit func(*trail.Message)) {
@@ -53,23 +56,32 @@ func (t *idTrail) StepShapes(_ context.Context, from, to int64, topics []string,
 	return nil
 }
 
-func (t *idTrail) Unmatched(_ context.Context, q trail.DeadlineQuery, other string) (trail.Misses, error) {
-	f, out := q.FollowUp(other), trail.Misses{Minutes: make([]trail.MissCount, 1), Coverage: trail.Coverage{FromMicros: q.FromMicros, ToMicros: q.ToMicros}}
-	var carried []int64
-	t.each(0, q.ToMicros, func(topic string) bool { return topic == other }, func(m *trail.Message) { carried = f.Carried(carried, m, t.hasher) })
-	t.each(q.FromMicros-q.WithinMicros, q.ToMicros-q.WithinMicros, func(topic string) bool { return topic == q.Topic }, func(m *trail.Message) {
-		switch values, c := f.Expected(m, t.hasher), &out.Minutes[0]; {
-		case len(values) == 0:
-			out.Unchecked++
-		case slices.Contains(carried, values[0].Hash):
-			c.Total++
-		case m.AppendedMicros <= q.UncertainUntilMicros:
-			out.Uncertain++
-		default:
-			c.Total, c.Missed = c.Total+1, c.Missed+1
+func (t *idTrail) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
+	return trailtest.ScanSteps(t.messages, q, visit)
+}
+
+func (t *idTrail) Coverage(_ context.Context, from, to int64) trail.Coverage {
+	return trail.Coverage{FromMicros: from, ToMicros: to, Gaps: t.gaps}
+}
+
+func TestUnknownMatches(t *testing.T) {
+	keyed, keyless := trail.Message{ID: "a", Topic: "orders", Keys: []string{"k"}, AppendedMicros: 950}, trail.Message{ID: "b", Topic: "orders", AppendedMicros: 950}
+	for name, c := range map[string]struct {
+		trail idTrail
+		want  string
+	}{
+		"no messages":              {},
+		"all are missed":           {trail: idTrail{messages: []trail.Message{keyed}}},
+		"none has a key":           {trail: idTrail{messages: []trail.Message{keyless}}, want: NoKeys},
+		"some have no key":         {trail: idTrail{messages: []trail.Message{keyed, keyless}}},
+		"shipping is behind":       {trail: idTrail{gaps: []trail.Gap{{Code: trail.GapBehind, FromMicros: 1999}}}, want: Gap},
+		"only deliveries are lost": {trail: idTrail{gaps: []trail.Gap{{Code: trail.GapLost, Source: trail.SourceJournal}}}},
+	} {
+		q := Query{FlowStep: trail.FlowStep{Topic: "orders"}, FromMicros: 1000, ToMicros: 2000, WithinMicros: 100}
+		if r, err := Matched(t.Context(), &c.trail, q, followup.Expectation{In: []trail.FlowStep{{Topic: "payments"}}}); err != nil || r.Unknown != c.want {
+			t.Errorf("%s: got %q, want %q: %v", name, r.Unknown, c.want, err)
 		}
-	})
-	return out, nil
+	}
 }
 
 // There is an order every second for ten minutes, and the rule checks the last 100 that are due.
@@ -105,9 +117,9 @@ func TestARuleByBusinessID(t *testing.T) {
 					store.send("grants", at+1000, g.field, i+g.offset)
 				}
 			}
-			q := trail.DeadlineQuery{Topic: "orders", FromMicros: 500 * second, ToMicros: 600 * second, WithinMicros: 30 * second,
-				Fields: []string{"orderId"}, OtherFields: otherFields}
-			r, err := Matched(t.Context(), store, q, "grants")
+			q := Query{FlowStep: trail.FlowStep{Topic: "orders"}, FromMicros: 500 * second, ToMicros: 600 * second, WithinMicros: 30 * second}
+			f := followup.Expectation{In: []trail.FlowStep{{Topic: "grants"}}, Fields: []string{"orderId"}, NextFields: otherFields}
+			r, err := Matched(t.Context(), store, q, f)
 			if _, missed := r.Sum(); err != nil || r.Unknown != c.unknown || c.unknown == "" && missed != c.missed {
 				t.Errorf("%s, in %q: got %q and %d misses: %v", name, otherFields, r.Unknown, missed, err)
 			}

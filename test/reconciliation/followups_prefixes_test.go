@@ -1,15 +1,17 @@
-package clickhouse
+package reconciliation
 
 import (
 	"fmt"
 	"slices"
 	"testing"
 
+	"github.com/contrailmq/contrail/diagnostics/followup"
+	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // writeChangedKeys stores 60 orders, of which a third reaches the payments as it is, and a third with another prefix.
-func writeChangedKeys(t *testing.T, s *Reader) (unpaid []string) {
+func writeChangedKeys(t *testing.T, s *clickhouse.Reader) (unpaid []string) {
 	write(t, s, "orders", func(sink trail.Sink) {
 		for i := range int64(60) {
 			m := trail.Message{ID: fmt.Sprint("O", i), Topic: "orders", Broker: "broker-a", QueueOffset: i, Position: 2*i + 1,
@@ -32,34 +34,19 @@ func writeChangedKeys(t *testing.T, s *Reader) (unpaid []string) {
 	return unpaid
 }
 
-func TestFollowUpsWithAnotherPrefix(t *testing.T) { inEachStore(t, testFollowUpsWithAnotherPrefix) }
-
-func testFollowUpsWithAnotherPrefix(t *testing.T, s *Reader) {
-	ctx := t.Context()
+func TestFollowUpsWithAnotherPrefix(t *testing.T) {
+	s := openStore(t)
 	want := writeChangedKeys(t, s)
-	f := trail.FollowUp{In: []trail.FlowStep{{Topic: "payments"}}, KeyPrefix: "it's-", Changes: trail.PrefixChanges{{From: "it's-", To: "v2:支付"}}}
-	var listed, replayed []string
-	q := trail.UnfollowedQuery{Step: trail.FlowStep{Topic: "orders"}, FollowUp: f, FromMicros: at, ToMicros: at + 100, Parts: 3}
-	for ; q.Part < q.Parts; q.Part++ {
-		if err := s.Unfollowed(ctx, q, func(m *trail.Message) error { listed = append(listed, m.ID); return nil }); err != nil {
-			t.Fatal(err)
-		}
-	}
-	selected, err := s.Select(ctx, &trail.Selection{Group: "billing", Topics: []string{"orders"}, Acknowledged: true, Unfollowed: &f,
-		StoredToMicros: at + 100, Query: trail.Query{FromMicros: at, ToMicros: at + 10*second}}, nil)
-	for _, m := range selected {
-		replayed = append(replayed, m.ID)
-	}
-	slices.Sort(listed)
-	slices.Sort(replayed)
-	if err != nil || !slices.Equal(listed, want) || !slices.Equal(replayed, want) {
-		t.Errorf("the list has %v and the replay %v, want %v (%v)", listed, replayed, want, err)
+	f := followup.Expectation{In: []trail.FlowStep{{Topic: "payments"}}, KeyPrefix: "it's-", Changes: trail.PrefixChanges{{From: "it's-", To: "v2:支付"}}}
+	join := followup.Join{Step: trail.FlowStep{Topic: "orders"}, Expectation: f, FromMicros: at, ToMicros: at + 100}
+	listed, replayed := missingIn(t, s, join, lacksOne), missingIn(t, s, join, (*followup.Case).IsWhollyMissing)
+	if !slices.Equal(listed, want) || !slices.Equal(replayed, want) {
+		t.Errorf("the list has %v and the replay %v, want %v", listed, replayed, want)
 	}
 }
 
-func TestTheStoreFindsTheFormsOfAKey(t *testing.T) { inEachStore(t, testTheStoreFindsTheFormsOfAKey) }
-
-func testTheStoreFindsTheFormsOfAKey(t *testing.T, s *Reader) {
+func TestTheStoreFindsTheFormsOfAKey(t *testing.T) {
+	s := openStore(t)
 	writeChangedKeys(t, s)
 	var keys []string
 	visit := func(m *trail.Message) error { keys = append(keys, m.Keys...); return nil }
