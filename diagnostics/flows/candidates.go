@@ -12,9 +12,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// mostly is the share from which something counts as the rule.
-const mostly = 0.9
-
 // A pair is a message, and the last one before it in another step that has the same key.
 type pair struct {
 	earlier, later *seen
@@ -32,9 +29,6 @@ type candidate struct {
 	performer
 }
 
-// maxCandidates limits the steps that are compared with each other, as those that may precede one step.
-const maxCandidates = 12
-
 func (p pair) delay() int64 { return p.later.sentMicros() - p.earlier.AppendedMicros }
 
 func medianDelay(pairs []pair) int64 {
@@ -43,8 +37,11 @@ func medianDelay(pairs []pair) int64 {
 		delays[i] = p.delay()
 	}
 	slices.Sort(delays)
-	return delays[len(delays)/2]
+	return percentile(delays, 50)
 }
+
+// percentile returns the value that some percent of a sorted list are below.
+func percentile(sorted []int64, percent int) int64 { return sorted[len(sorted)*percent/100] }
 
 // candidatesFor returns the steps that have a step's keys first, each with the family of keys that shows it best.
 func (x *index) candidatesFor(to trail.FlowStep) []*candidate {
@@ -62,7 +59,7 @@ func (x *index) candidatesFor(to trail.FlowStep) []*candidate {
 	}
 	all := slices.SortedFunc(maps.Values(best), func(a, b *candidate) int { return compareSteps(a.from, b.from) })
 	all = slices.DeleteFunc(all, func(c *candidate) bool {
-		return len(c.pairs) < minKeys || !c.isOrdered() && !x.isLooselyOrdered(c) || 50*len(c.earlier) < len(x.messages[to])
+		return len(c.pairs) < minKeys || !c.isOrdered() && !x.isLooselyOrdered(c) || precedesOneIn*len(c.earlier) < len(x.messages[to])
 	})
 	if slices.ContainsFunc(all, func(c *candidate) bool { return !x.isReused(c) }) {
 		all = slices.DeleteFunc(all, x.isReused)
@@ -79,9 +76,9 @@ func (x *index) isReused(c *candidate) bool { return x.reuse(part{c.from, c.fami
 // compareFamilies puts the better of two candidates for the same steps first.
 func (x *index) compareFamilies(a, b *candidate) int {
 	reuse := func(c *candidate) int {
-		return int(10 * (x.reuse(part{c.from, c.family}) + x.reuse(part{c.to, c.family})))
+		return int(reuseSteps * (x.reuse(part{c.from, c.family}) + x.reuse(part{c.to, c.family})))
 	}
-	isRare := func(c, other *candidate) int { return order(4*c.shared < other.shared) }
+	isRare := func(c, other *candidate) int { return order(rarerFamily*c.shared < other.shared) }
 	return cmp.Or(isRare(a, b)-isRare(b, a), order(x.isReused(a))-order(x.isReused(b)), order(a.trace)-order(b.trace),
 		a.identity-b.identity, reuse(a)-reuse(b), b.shared-a.shared, cmp.Compare(a.prefix, b.prefix))
 }
@@ -166,9 +163,10 @@ func (c *candidate) keepsIrregularPace(oneIn uint64) bool {
 	if len(gaps) < minBaseline {
 		return false
 	}
-	short, long := gaps[len(gaps)/10], gaps[len(gaps)*6/10]
-	jitter := max(delays[len(delays)*3/4]-delays[len(delays)/4], time.Millisecond.Microseconds())
-	return long-short > max(long/4, 4*jitter) && delays[len(delays)/2] < long
+	short, long := percentile(gaps, shortGapPercentile), percentile(gaps, longGapPercentile)
+	jitter := max(percentile(delays, 75)-percentile(delays, 25), time.Millisecond.Microseconds())
+	isIrregular := long-short > max(long/irregularity, irregularity*jitter)
+	return isIrregular && percentile(delays, 50) < long
 }
 
 // numberIn returns the number at the end of a key.
@@ -180,7 +178,7 @@ func numberIn(key string) (int64, bool) {
 // looksCounted is mayBeChance for a function that returns the number of each key, of which one in oneIn is sampled.
 func (c *candidate) looksCounted(oneIn uint64, numberOf func(key string) (int64, bool)) bool {
 	first := c.pairs[0].later
-	if c.sharesTraces() || c.from.Topic == c.to.Topic || first.Timing == trail.TimingFired || len(c.pairs) > 2*len(c.earlier) {
+	if c.sharesTraces() || c.from.Topic == c.to.Topic || first.Timing == trail.TimingFired || len(c.pairs) > batchFrom*len(c.earlier) {
 		return false
 	}
 	var numbers []int64
@@ -192,8 +190,7 @@ func (c *candidate) looksCounted(oneIn uint64, numberOf func(key string) (int64,
 		}
 		if len(numbers) > 0 && n > numbers[len(numbers)-1] {
 			ascending++
-			// A sample leaves one number in oneIn on average, and rarely a hole of three times that.
-			consecutive += order(n-numbers[len(numbers)-1] <= 3*int64(oneIn)-2)
+			consecutive += order(n-numbers[len(numbers)-1] <= 1+sampledHole*int64(oneIn-1))
 		}
 		numbers = append(numbers, n)
 	}

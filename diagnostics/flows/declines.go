@@ -4,15 +4,8 @@ import (
 	"context"
 	"math"
 	"slices"
-)
 
-// A step that filters can break too. Lost keys look like filtered ones, but the share shows how many were lost and when.
-
-const (
-	// minDecline is the part of its best share that such a step must have lost.
-	minDecline = 0.1
-	// minDeclineBaseline is the number of keys from which a share is known well enough.
-	minDeclineBaseline = 100
+	"github.com/contrailmq/contrail/diagnostics/changes"
 )
 
 // findDeclining returns the links on which a consumer has suddenly passed on a smaller share than it used to. It leaves out the steps
@@ -68,14 +61,12 @@ func declineOf(all []passage) (before, during []passage, found bool) {
 // declineIn returns the passages before, in and after a period if clearly fewer keys arrived in it, and nil otherwise. A period that
 // the user has chosen needs less evidence than the worst of all possible ones, so it can show a loss that no search would.
 func declineIn(all []passage, p Period) (phases [][]passage) {
-	const minSurpriseOfChosen = 10 // as a G statistic; about one in 600 periods has it by chance
 	before := untilLast(all, func(x passage) bool { return x.AppendedMicros < p.FromMicros })
 	until := untilLast(all, func(x passage) bool { return x.AppendedMicros < p.ToMicros })
 	inside, after := until[len(before):], all[len(until):]
 	outside := slices.Concat(before, after)
-	fit := func(part []passage) float64 { return logLikelihood(countOf(part, passage.isMissing), len(part)) }
 	isLower := shareArrived(inside) <= (1-minDecline)*shareArrived(outside)
-	if len(outside) < minDeclineBaseline || !isLower || 2*(fit(inside)+fit(outside)-fit(all)) < minSurpriseOfChosen {
+	if len(outside) < minDeclineBaseline || !isLower || changes.Surprise(missingIn(inside), missingIn(outside)) < minSurpriseOfChosen {
 		return nil
 	}
 	return slices.DeleteFunc([][]passage{before, inside, after}, func(phase []passage) bool { return len(phase) == 0 })
@@ -83,10 +74,9 @@ func declineIn(all []passage, p Period) (phases [][]passage) {
 
 // isDrift reports whether a straight line explains the missing keys about as well as sudden changes between some phases do.
 func isDrift(phases [][]passage) bool {
-	const costOfChange = 4 // as a log likelihood; the best of many positions fits noise by about that much
 	all, sudden := slices.Concat(phases...), float64(costOfChange)
 	for _, phase := range phases {
-		sudden += logLikelihood(countOf(phase, passage.isMissing), len(phase)) - costOfChange
+		sudden += missingIn(phase).LogLikelihood() - costOfChange
 	}
 	middle := float64(len(all)-1) / 2
 	var covariance, variance, gradual float64
@@ -96,7 +86,7 @@ func isDrift(phases [][]passage) bool {
 	}
 	mean := shareArrived(all)
 	for i, p := range all {
-		chance := min(max(mean+covariance/variance*(float64(i)-middle), 0.01), 0.99)
+		chance := min(max(mean+covariance/variance*(float64(i)-middle), leastChance), 1-leastChance)
 		if p.isMissing() {
 			chance = 1 - chance
 		}

@@ -150,7 +150,7 @@ func (c *candidate) isOrdered() bool { return float64(c.ordered) >= mostly*float
 // isLooselyOrdered reports whether a candidate with reused keys is in order far more often than the half that chance gives. If some
 // of its messages lack the key, their follow-ups are paired with unrelated ones. Such a candidate needs a client or a name as evidence.
 func (x *index) isLooselyOrdered(c *candidate) bool {
-	return x.isReused(c) && 4*c.ordered >= 3*c.shared
+	return x.isReused(c) && float64(c.ordered) >= looselyOrdered*float64(c.shared)
 }
 
 func (s *Survey) needsEvidence(c *candidate) bool {
@@ -184,7 +184,8 @@ func (s *Survey) leavesKeysBehind(x *index, c *candidate) bool {
 		}
 		partly += order(len(p.earlier.Keys) <= maxKeysOfCase && slices.ContainsFunc(p.earlier.Keys, isLeft))
 	}
-	return float64(partly) >= mostly*float64(len(c.pairs)) && 3*x.keys[part{c.to, c.family}] < 2*x.keys[part{c.from, c.family}]
+	passedOn := float64(x.keys[part{c.to, c.family}]) / float64(x.keys[part{c.from, c.family}])
+	return float64(partly) >= mostly*float64(len(c.pairs)) && passedOn < aboutHalf
 }
 
 // positionOfKey returns which of the earlier message's keys links a pair of an identity, counted from 1. It returns 0 unless the
@@ -198,9 +199,6 @@ func (s *Survey) positionOfKey(c *candidate, p pair) int {
 	}
 	return slices.Index(p.earlier.values.keys, passed[0].Key) + 1
 }
-
-// maxKeysOfCase is the number of keys beyond which a message is a batch of cases.
-const maxKeysOfCase = 4
 
 func (s *Survey) linkOf(x *index, c *candidate, all []*candidate) *Link {
 	l := &Link{From: c.from, To: c.to, KeyPrefix: c.prefix, ByTrace: c.trace, Reused: x.isReused(c),
@@ -237,7 +235,7 @@ func (x *index) choose(all []*candidate) []*candidate {
 			for _, n := range wins {
 				total += n
 			}
-			return slices.DeleteFunc(all, func(c *candidate) bool { return wins[c] < minKeys || 25*wins[c] < total })
+			return slices.DeleteFunc(all, func(c *candidate) bool { return wins[c] < minKeys || winsOneIn*wins[c] < total })
 		}
 		all = slices.Delete(all, doubtful, doubtful+1)
 	}
@@ -282,7 +280,7 @@ func (x *index) vote(all []*candidate) (wins map[*candidate]int, bypassed func(*
 	}
 	return wins, func(c *candidate) bool {
 		return slices.ContainsFunc(all, func(first *candidate) bool {
-			return precedes[duel{first, c}] && wins[first] >= max(minKeys, wins[c]/25)
+			return precedes[duel{first, c}] && wins[first] >= max(minKeys, wins[c]/winsOneIn)
 		})
 	}
 }
@@ -322,7 +320,7 @@ func (t *times) inOrder() bool {
 // show that. In a chain, a late second step delays the later one. Beside it, a late second step only shortens the time that is left.
 func (t *times) pull() float64 {
 	pull := rankCorrelation(t.between, t.afterFirst) + rankCorrelation(t.between, t.afterSecond)
-	if math.Abs(pull) > max(0.4, 5/math.Sqrt(float64(len(t.between)))) {
+	if math.Abs(pull) > max(minPull, pullNoise/math.Sqrt(float64(len(t.between)))) {
 		return pull
 	}
 	return 0
@@ -430,7 +428,7 @@ func (s *Survey) excludes(a, b *Link) bool {
 			toA, toB, toBoth = toA+order(hasA), toB+order(hasB), toBoth+order(hasA && hasB)
 		}
 	}
-	return toA > 0 && toB > 0 && 20*toBoth <= min(toA, toB)
+	return toA > 0 && toB > 0 && bothOneIn*toBoth <= min(toA, toB)
 }
 
 // round returns the messages with a key that follow m, until its step has that key again.

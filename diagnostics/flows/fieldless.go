@@ -7,15 +7,13 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // A later step's message without the followed field is either another kind of event, or a follow-up whose field has been renamed or
 // is no longer indexed. This file tells them apart by when and how often such messages occur.
-
-// minOfKind is the number of messages from which a kind has a pace.
-const minOfKind = 3
 
 // A series has a running total for each minute in which a link has messages. It starts with 0.
 type series []float64
@@ -45,9 +43,8 @@ func newKind(minutes int) *kind {
 
 // isNew reports whether a kind first appeared much later than its own pace can explain.
 func (k *kind) isNew(since *kind) bool {
-	const intervals = 10
 	n := int64(k.counts.total())
-	return n >= minOfKind && k.firstMicros-since.firstMicros > intervals*((k.lastMicros-k.firstMicros)/(n-1))
+	return n >= minOfKind && k.firstMicros-since.firstMicros > newAfterIntervals*((k.lastMicros-k.firstMicros)/(n-1))
 }
 
 // A timeline counts a link's messages by minute.
@@ -191,7 +188,7 @@ func (t *timeline) suspects(f *followup.Expectation, missing int) map[string]int
 			possible[name], unexplained = until, unexplained+surplus
 		}
 	}
-	if 3*unexplained >= float64(missing) {
+	if strayOneIn*unexplained >= float64(missing) {
 		for name, until := range possible {
 			certain[name] = max(certain[name], until)
 		}
@@ -203,14 +200,13 @@ func (t *timeline) suspects(f *followup.Expectation, missing int) map[string]int
 func (t *timeline) isUsual(k *kind) bool {
 	return slices.ContainsFunc(t.windows, func(w window) bool {
 		n, lacking := k.counts.in(w), t.expected.counts.in(w)-t.carried.counts.in(w)
-		return n >= max(minOfKind, k.counts.total()/10) && 4*lacking <= n
+		return n >= max(minOfKind, k.counts.total()/usualOneIn) && lackingOneIn*lacking <= n
 	})
 }
 
 // rise returns the most messages that a kind has had beyond its earlier rate, and until when that rate was exceeded. It measures the
 // rate both by time and by the earlier step's messages, because other events may depend on either.
 func (t *timeline) rise(k *kind) (surplus float64, untilMicros int64, hasDoubled bool) {
-	const threeSigma = 9 // as a G statistic
 	for _, clock := range []series{t.micros, t.expected.counts} {
 		for _, w := range t.windows {
 			n, before, share := k.counts.in(w), k.counts[w.start], clock.in(w)/clock[w.end]
@@ -218,8 +214,8 @@ func (t *timeline) rise(k *kind) (surplus float64, untilMicros int64, hasDoubled
 				continue
 			}
 			usual := before * share / (1 - share)
-			surprise := 2 * (logLikelihood(int(n), int(n+before)) - n*math.Log(share) - before*math.Log(1-share))
-			if surprise >= threeSigma {
+			surprise := 2 * (changes.Share{Part: n, Total: n + before}.LogLikelihood() - n*math.Log(share) - before*math.Log(1-share))
+			if surprise >= minSurpriseOfRise {
 				surplus, untilMicros = max(surplus, n-usual), max(untilMicros, t.ends[w.end])
 				hasDoubled = hasDoubled || surprise >= minSurprise && n >= 2*usual
 			}

@@ -285,7 +285,7 @@ func intervalsOf(all []passage) (parts []Interval) {
 		}
 		slices.Sort(delays)
 		if len(delays) > 0 {
-			part.Reached, part.MedianMicros = len(delays), delays[len(delays)/2]
+			part.Reached, part.MedianMicros = len(delays), percentile(delays, 50)
 		}
 		parts = append(parts, part)
 	}
@@ -335,7 +335,7 @@ func (s *Survey) obstacleInSample(topic string) string {
 	switch {
 	case s.stored[topic] == 0:
 		return NoMessages
-	case s.stored[topic] < 2*minKeys:
+	case s.stored[topic] < minBaseline:
 		return TooFew
 	case s.obstacle[topic] != "":
 		return s.obstacle[topic]

@@ -5,7 +5,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -19,15 +18,6 @@ const (
 	PassesAll  Habit = iota // nearly every key has arrived, at least for a while
 	PassesSome              // the same share has arrived throughout
 	Unsettled               // the share has changed without ever being nearly all, or the sample is too small
-)
-
-const (
-	// minHeldRun is the number of missing keys since an instance fell silent from which it may be stuck.
-	minHeldRun = 5
-	// minRecurring is the number of keys that makes a pattern.
-	minRecurring = 3
-	// A sample of a longer time is too sparse to show a queue that has formed recently.
-	maxPaceRange = 3 * time.Hour
 )
 
 // A History summarizes a sample of one link up to the present. It decides whether a replay is safe.
@@ -142,9 +132,8 @@ func (h *History) noteHabit(judged []passage, asked Period, oneIn uint64) {
 	// A fault may extend to the nearest sampled key that was fine, and further if filtered keys blur its bounds.
 	margin := 1
 	if h.Habit == Unsettled {
-		const doubt = 4 // standard errors
 		decline := h.Share - shareArrived(judged[first:end])
-		margin = 1 + int(min(doubt*doubt*h.Share*(1-h.Share)/(decline*decline), float64(len(judged))))
+		margin = 1 + int(min(blurSigmas*blurSigmas*h.Share*(1-h.Share)/(decline*decline), float64(len(judged))))
 	}
 	h.Broken = Period{1, math.MaxInt64}
 	if first >= margin {
@@ -184,7 +173,7 @@ func (h *History) noteOrder(all, arrived []passage) {
 // missing. Otherwise it returns 0. The other instances' keys do not overtake those of a stuck one.
 func stuckSince(all, arrived []passage) int64 {
 	settled := slices.DeleteFunc(slices.Clone(all), func(p passage) bool { return p.state != reached && p.state != missing })
-	if !slices.ContainsFunc(settled[max(0, len(settled)-3*lateOneIn):], passage.isMissing) {
+	if !slices.ContainsFunc(settled[max(0, len(settled)-recentKeys):], passage.isMissing) {
 		return 0
 	}
 	active := map[string]Period{}
@@ -201,7 +190,7 @@ func stuckSince(all, arrived []passage) int64 {
 	// An instance that has started after the others replaces the one that fell silent first.
 	replacements := 0
 	for _, period := range active {
-		replacements += order(period.FromMicros > arrived[min(len(arrived)-1, 2*minBaseline)].AppendedMicros)
+		replacements += order(period.FromMicros > arrived[min(len(arrived)-1, startingKeys)].AppendedMicros)
 	}
 	slices.Sort(silentSince)
 	if replacements >= len(silentSince) {

@@ -10,12 +10,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Limits of a census.
-const (
-	maxOccurrences      = 400_000
-	maxColumnsOfValue   = 60 // a value in more columns is a small number that means something else in each
-	minSharedPercentage = 10 // of the smaller of two columns
-)
+// maxOccurrences limits the values in a census.
+const maxOccurrences = 400_000
 
 // A column is one field of a topic, or one family of its keys.
 type column struct {
@@ -60,7 +56,7 @@ func (p *profile) conflictsWith(other *profile) bool {
 	case p.isKey() && other.isKey():
 		return true
 	case p.isKey():
-		return 5*other.withKeys >= 4*p.occurrences
+		return float64(other.withKeys) >= keysBeside*float64(p.occurrences)
 	case other.isKey():
 		return other.conflictsWith(p)
 	}
@@ -75,7 +71,7 @@ func (p *profile) yieldsTo(other *profile) bool {
 	if p.isParty {
 		return other.isOrder || other.isShared
 	}
-	isCoarser := p.reuse() > 1.1*other.reuse() && p.occasions-p.visits >= minKeys
+	isCoarser := p.reuse() > moreReused*other.reuse() && p.occasions-p.visits >= minKeys
 	return isCoarser && (other.isOrder || other.isShared && !endsWithAny(other.stem, eventWords))
 }
 
@@ -193,9 +189,8 @@ func (c *census) countValues() {
 // markSmallNumbers finds the columns whose values may be equal by chance. Two counters overlap only while both are near the round
 // number at which they started. The values are hashed, so this tries such numbers, with steps that grow with the distance.
 func (c *census) markSmallNumbers() {
-	const maxDistance, precision = 2_000_000, 1000
 	for _, start := range []int64{0, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10} {
-		for distance := int64(1); distance < maxDistance; distance += 1 + distance/precision {
+		for distance := int64(1); distance < youngCounter; distance += 1 + distance/counterProbes {
 			for _, o := range c.byValue[c.hasher.Hash(strconv.FormatInt(start+distance, 10))] {
 				o.isSmall = true
 			}
@@ -337,7 +332,7 @@ func (id *identity) in(topic string) (fields []string, prefix string) {
 func (id *identity) covers(other *identity) bool {
 	return !other.has(func(p *profile) bool {
 		return !id.has(func(own *profile) bool {
-			return own.topic == p.topic && (!own.isKey() || 10*p.withKeys >= 9*p.occurrences)
+			return own.topic == p.topic && (!own.isKey() || float64(p.withKeys) >= mostly*float64(p.occurrences))
 		})
 	})
 }
@@ -350,7 +345,7 @@ func compareIdentities(a, b *identity) int {
 	spread := func(id *identity) int {
 		return len(slices.CompactFunc(slices.Clone(id.columns), func(a, b *profile) bool { return a.topic == b.topic }))
 	}
-	repeats := func(id *identity) int { return 10 * id.columns[0].occurrences / id.columns[0].visits }
+	repeats := func(id *identity) int { return reuseSteps * id.columns[0].occurrences / id.columns[0].visits }
 	return cmp.Or(order(a.needsEvidence)-order(b.needsEvidence), isEvent(a)-isEvent(b), spread(b)-spread(a), order(b.isOrder())-order(a.isOrder()),
 		repeats(a)-repeats(b), compareColumns(a.columns[0], b.columns[0]))
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -328,7 +327,7 @@ func (s *Survey) numbersOfKeys(c *candidate) func(text string) (int64, bool) {
 func (c *candidate) isScheduledAtOnce() bool {
 	prompt := 0
 	for _, p := range c.pairs {
-		prompt += order(p.later.Timing == trail.TimingFired && max(p.delay(), -p.delay()) <= time.Second.Microseconds())
+		prompt += order(p.later.Timing == trail.TimingFired && max(p.delay(), -p.delay()) <= maxClockSkew.Microseconds())
 	}
 	return float64(prompt) >= mostly*float64(len(c.pairs))
 }

@@ -6,17 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
-)
-
-const (
-	minKeys = 10 // from which anything is inferred
-	maxTags = 12 // of a topic whose tags can be steps
-	// A step's keys are reused if they come back this often on average. Messages within sameOccasion count once, as do an order's items.
-	reusedFrom   = 2.5
-	sameOccasion = 5 * time.Second
 )
 
 // A family is a kind of key: those with one prefix, those without, trace IDs, or the values of an identity.
@@ -75,7 +66,7 @@ func prefixOf(key string) string {
 	if end := strings.LastIndexAny(key[:digit], "-_:/#."); end >= 0 && strings.Trim(key[:end], "abcdefABCDEF-") != "" {
 		return key[:end+1]
 	}
-	if digit == len(key) || digit > 0 && len(key) >= 16 && strings.Trim(key, "0123456789abcdefABCDEF-") == "" {
+	if digit == len(key) || digit > 0 && len(key) >= minHexKey && strings.Trim(key, "0123456789abcdefABCDEF-") == "" {
 		return ""
 	}
 	return key[:digit]
@@ -280,7 +271,7 @@ func (x *index) topicsMet(m *seen) map[string]bool {
 		}
 	}
 	for _, n := range x.names[m] {
-		isReused := x.reuse(part{m.step, n.family}) > 1.1*least
+		isReused := x.reuse(part{m.step, n.family}) > moreReused*least
 		for _, other := range x.byName[n] {
 			withinTopic := other.Topic == m.Topic
 			if !isReused && other.step != m.step && !(withinTopic && x.reuse(part{m.step, n.family}) >= reusedFrom) {

@@ -78,9 +78,9 @@ func WithMatchedFields(ctx context.Context, source IDSource, from trail.FlowStep
 		if err != nil {
 			return f, err
 		}
-		if len(matches) > 0 { // small numbers also match a few values of other fields
+		if len(matches) > 0 {
 			most := slices.Max(slices.Collect(maps.Values(matches)))
-			maps.DeleteFunc(matches, func(_ string, n int) bool { return 4*n < most })
+			maps.DeleteFunc(matches, func(_ string, n int) bool { return rarerField*n < most })
 			f.NextFields = slices.Sorted(maps.Keys(matches))
 			return f, nil
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -12,16 +11,6 @@ import (
 
 // A listener that hands its work to a pool or an outbox acknowledges at once, and can fall far behind without losing a key. The
 // sign of such a queue is that old keys still arrive. This file finds the head of that queue.
-
-const (
-	// minUsual is the least time that a key is given to reach the next step. It covers the commit of an offset and the trail's lag.
-	minUsual = 10 * time.Second
-	// A queue counts as working for three times its longest pause after its last arrival, within these limits.
-	minQuiet = 30 * time.Second
-	maxQuiet = 5 * time.Minute
-	// At least one in lateOneIn of the keys around the head must be late. Fewer are stragglers, which hold up no other key.
-	lateOneIn = 20
-)
 
 func (p passage) arrivalMicros() int64 { return p.AppendedMicros + p.took }
 
@@ -37,18 +26,18 @@ func delaysOf(arrived []passage) (median, p99 int64) {
 		return 0, 0
 	}
 	slices.Sort(delays)
-	return delays[len(delays)/2], delays[len(delays)*99/100]
+	return percentile(delays, 50), percentile(delays, 99)
 }
 
 // usualOf returns the time that every key is given. arrived has those of all passages that needed only one delivery.
 func usualOf(all, arrived []passage) int64 {
 	allowance := func(arrived []passage) int64 {
 		median, p99 := delaysOf(arrived)
-		return max(minUsual.Microseconds(), min(2*p99, 10*median)) // a few very slow keys are not usual
+		return max(minUsual.Microseconds(), min(usualOfP99*p99, usualOfMedian*median))
 	}
 	usual := allowance(arrived)
 	// A backlog that makes up most of the keys is not usual either. It shows in a far quicker run of keys before or after it.
-	isSlow := func(p passage) bool { return p.took > usual/20 }
+	isSlow := func(p passage) bool { return p.took > usual/quickRun }
 	first := slices.IndexFunc(arrived, isSlow)
 	if first < 0 {
 		return usual
@@ -72,7 +61,7 @@ func isLongRun(run []passage) bool {
 		return false
 	}
 	_, longest := delaysOf(run)
-	return run[len(run)-1].AppendedMicros-run[0].AppendedMicros >= max(minQuiet.Microseconds(), 3*longest)
+	return run[len(run)-1].AppendedMicros-run[0].AppendedMicros >= max(minQuiet.Microseconds(), quietFactor*longest)
 }
 
 // paceOf returns the pace of the keys that have arrived after a single delivery, which must be in the order of storing.
@@ -103,7 +92,7 @@ func paceOf(arrived []passage, usualMicros, nowMicros int64) followup.Pace {
 	}
 	lateAround, around := 0, 0
 	for _, p := range slices.Backward(arrived) {
-		if p.AppendedMicros < head.FromMicros && around >= 2*lateOneIn {
+		if p.AppendedMicros < head.FromMicros && around >= aroundHead {
 			break
 		}
 		if p.AppendedMicros <= head.ToMicros {
@@ -122,7 +111,7 @@ func quietMicros(late []passage) int64 {
 	for i := len(late) - 1; i > 0 && end-late[i-1].arrivalMicros() <= maxQuiet.Microseconds(); i-- {
 		pause = max(pause, late[i].arrivalMicros()-late[i-1].arrivalMicros())
 	}
-	return min(max(3*pause, minQuiet.Microseconds()), maxQuiet.Microseconds())
+	return min(max(quietFactor*pause, minQuiet.Microseconds()), maxQuiet.Microseconds())
 }
 
 // deliveredOnce returns the passages that have arrived without a retry or a replay. The others were delayed individually,

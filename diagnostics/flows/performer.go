@@ -3,7 +3,6 @@ package flows
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/diagnostics/sender"
@@ -23,9 +22,6 @@ const (
 	probesPerCandidate = 30
 	maxProbes          = 3000
 )
-
-// settleTime lets the consumers of a probed message commit their offsets.
-const settleTime = 15 * time.Second
 
 // A handling is a consumer group's first delivery of a message.
 type handling = compare.Consumed
@@ -161,7 +157,7 @@ func (c *candidate) findPerformer(o *origins, nowMicros int64) {
 		}
 	}
 	c.producer = o.original(c.pairs[len(c.pairs)-1].later).ProducerGroup
-	if 3*len(sends) < minKeys {
+	if len(sends) < minSends {
 		return
 	}
 	c.Result = sender.Identify(sends, o.producers)

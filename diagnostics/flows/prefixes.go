@@ -143,7 +143,7 @@ func (c *candidate) fallsBehind() bool {
 	}
 	slices.Sort(early)
 	gap := (c.pairs[n-1].earlier.AppendedMicros - c.pairs[0].earlier.AppendedMicros) / int64(n)
-	return medianDelay(c.pairs[n-n/10-1:]) > early[len(early)*9/10]+gap/2
+	return medianDelay(c.pairs[n-n/10-1:]) > percentile(early, 90)+gap/2
 }
 
 // setChanges adds the changes between its steps to a link. An alternative needs no proof of its own, because it may be too rare for that.

@@ -208,9 +208,6 @@ func (ends keyEnds) add(v *Absent) {
 	}
 }
 
-// minEnd is the length from which a part of a stem is unlikely to be a suffix that all keys share.
-const minEnd = 13
-
 // addForms is like addOtherForms for the keys that have one of the ends.
 func (ends keyEnds) addForms(later map[int64][]otherForm, m *trail.Message, f *followup.Expectation, h *trail.IDHasher) int {
 	keys, byStem := f.CarriedKeys(m), map[int64][]int64{}
@@ -231,8 +228,7 @@ func (ends keyEnds) addForms(later map[int64][]otherForm, m *trail.Message, f *f
 // as random keys that end in a digit do. More of the key must then match.
 func (o *otherForm) mayFollow(v Absent, isCommon bool) bool {
 	if isCommon && v.Key != "" && len(o.keys) > 0 {
-		const more = 4
-		end := v.Key[max(0, len(v.Key)-len(trail.StemOf(v.Key))-more):]
+		end := v.Key[max(0, len(v.Key)-len(trail.StemOf(v.Key))-beyondCommonStem):]
 		return slices.ContainsFunc(o.keys, func(key string) bool { return strings.HasSuffix(key, end) || strings.HasSuffix(end, key) })
 	}
 	stem, prefix := trail.StemOf(v.Key), prefixOfKey(v.Key)

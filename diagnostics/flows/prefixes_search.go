@@ -16,9 +16,8 @@ import (
 const (
 	maxFormsSearched = 12
 	// Without a watcher's links, those around the value's first message are discovered, if that time has few enough messages.
-	nearbyTime   = 5 * time.Minute
-	maxNearby    = 50_000
-	maxClockSkew = time.Second
+	nearbyTime = 5 * time.Minute
+	maxNearby  = 50_000
 )
 
 // A Form is a value with one prefix.
@@ -205,7 +204,7 @@ func LinksNear(ctx context.Context, source Source, q Query, value string, atMicr
 	for topic, count := range stored {
 		total, probe.OneIn[topic] = total+count, 1
 	}
-	if err != nil || total < 2*minKeys || total > maxNearby {
+	if err != nil || total < minBaseline || total > maxNearby {
 		return nil, err
 	}
 	h := source.IDHasher()

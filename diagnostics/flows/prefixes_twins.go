@@ -18,9 +18,6 @@ import (
 // maxTwins limits the twins of one census.
 const maxTwins = 500_000
 
-// maxCounterDelay limits the median time of a step that changes the prefix of numbers which could also come from two counters.
-const maxCounterDelay = time.Minute
-
 // A sighting is the first occurrence of a value in a column and tag.
 type sighting struct {
 	occurrence
@@ -194,7 +191,7 @@ func (t *twinSearch) suggestions() (all []*change) {
 	}
 	all = slices.DeleteFunc(all, func(c *change) bool {
 		both := columns{c.from, c.to}
-		return irregular[both] >= max(minKeys, counts[both]/50)
+		return irregular[both] >= max(minKeys, counts[both]/irregularOneIn)
 	})
 	slices.SortFunc(all, func(a, b *change) int {
 		return cmp.Or(len(b.twins)-len(a.twins), compareColumns(t.profiles[a.from], t.profiles[b.from]), compareColumns(t.profiles[a.to], t.profiles[b.to]),
@@ -219,7 +216,7 @@ func (t *twinSearch) suggestion(kind twinKind, tally *twinTally) *change {
 		}
 	}
 	c.isProven = areDistinctive(stems, oneIn) || len(twins) >= minKeys && quotesKey(twins[0][0].key, twins[0][1].key)
-	looksUnrelated := 2*tally.prompt < len(twins) || 10*tally.redundant > len(twins) || partyOf(twins[0][0]) != partyOf(twins[0][1])
+	looksUnrelated := 2*tally.prompt < len(twins) || redundantOneIn*tally.redundant > len(twins) || partyOf(twins[0][0]) != partyOf(twins[0][1])
 	if !c.isProven && looksUnrelated {
 		return nil
 	}
@@ -256,11 +253,10 @@ func partyIn(folded string) string {
 // areDistinctive reports whether two steps cannot have some stems in common by chance, because they are long, and far apart if they are
 // numbers. The length alone does not suffice: two counters may both start with the date.
 func areDistinctive(stems []string, oneIn uint64) bool {
-	const minLength, minGap = 8, 50
 	var numbers []int64
 	long := 0
 	for _, stem := range stems {
-		long += order(len(stem) >= minLength)
+		long += order(len(stem) >= distinctiveLength)
 		if n, ok := countIn(stem); ok {
 			numbers = append(numbers, n)
 		}
@@ -271,7 +267,7 @@ func areDistinctive(stems []string, oneIn uint64) bool {
 	slices.Sort(numbers)
 	near := 0
 	for i := 1; i < len(numbers); i++ {
-		near += order(numbers[i]-numbers[i-1] < minGap*int64(oneIn))
+		near += order(numbers[i]-numbers[i-1] < distinctiveGap*int64(oneIn))
 	}
 	return 2*near < len(stems)
 }

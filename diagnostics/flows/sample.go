@@ -25,8 +25,6 @@ const (
 	minPerTopic    = 100
 	maxSampledKeys = 200_000
 	sparser        = 4 // the ratio of one sampling rate to the next
-	// maxRepeats is the number of messages of one step with the same key from which that key counts as constant.
-	maxRepeats = 100
 	// maxFollowOn is how long after a past range its keys are followed.
 	maxFollowOn = 24 * time.Hour
 )

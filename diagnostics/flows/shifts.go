@@ -3,14 +3,8 @@ package flows
 import (
 	"math"
 	"slices"
-)
 
-const (
-	reliable    = 0.97 // the share of keys that a link must have passed on
-	minLoss     = 0.05 // the share that it must have lost since
-	minBaseline = 2 * minKeys
-	// minSurprise is the likelihood ratio, as a G statistic, beyond which a shift is not taken for chance.
-	minSurprise = 25
+	"github.com/contrailmq/contrail/diagnostics/changes"
 )
 
 // A fault is something that can go wrong with a key.
@@ -34,31 +28,21 @@ type shift struct {
 }
 
 // shiftOf returns the most significant shift in some passages, if there is one.
-func shiftOf(all []passage, isFaulty fault) (best shift, found bool) {
-	missed := countOf(all, isFaulty)
-	if missed == 0 {
-		return best, false
+func shiftOf(all []passage, isFaulty fault) (_ shift, found bool) {
+	share := func(i int) changes.Share { return shareOf(order(isFaulty(all[i])), 1) }
+	x := changes.BestSplit(len(all), share, func(x *changes.Split) bool { return x.Before.Total >= minBaseline && x.After.Total >= minKeys })
+	if x.Surprise <= minSurprise {
+		return shift{}, false
 	}
-	most, sofar := float64(minSurprise), 0
-	for i, p := range all {
-		if i >= minBaseline && len(all)-i >= minKeys {
-			surprise := 2 * (logLikelihood(sofar, i) + logLikelihood(missed-sofar, len(all)-i) - logLikelihood(missed, len(all)))
-			if surprise > most {
-				best, most, found = shift{p.AppendedMicros, i, len(all) - i, sofar, missed - sofar}, surprise, true
-			}
-		}
-		sofar += order(isFaulty(p))
-	}
-	return best, found
+	return shift{all[x.At].AppendedMicros, x.At, len(all) - x.At, int(x.Before.Part), int(x.After.Part)}, true
 }
 
-func logLikelihood(k, n int) (sum float64) {
-	for _, part := range []int{k, n - k} {
-		if part > 0 {
-			sum += float64(part) * math.Log(float64(part)/float64(n))
-		}
-	}
-	return sum
+func shareOf(part, total int) changes.Share {
+	return changes.Share{Part: float64(part), Total: float64(total)}
+}
+
+func missingIn(all []passage) changes.Share {
+	return shareOf(countOf(all, passage.isMissing), len(all))
 }
 
 // untilLast returns the passages up to the last one with a fault.
@@ -97,17 +81,16 @@ func phasesOf(all []passage) [][]passage {
 // dipOf returns the bounds of a stretch in the middle of some passages whose share of missing keys differs from that on both sides.
 // A single shift can miss that, because the two sides dilute it.
 func dipOf(all []passage) (from, to int, found bool) {
-	const positions = 64
 	sofar := make([]int, len(all)+1)
 	for i, p := range all {
 		sofar[i+1] = sofar[i] + order(p.isMissing())
 	}
-	missed, stride := sofar[len(all)], max(minKeys, len(all)/positions)
-	most := minSurprise + math.Log(positions) // there are more stretches than shifts for chance to pick from
+	missed, stride := sofar[len(all)], max(minKeys, len(all)/dipPositions)
+	most := minSurprise + math.Log(dipPositions) // there are more stretches than shifts for chance to pick from
 	for start := minBaseline; start < len(all); start += stride {
 		for end := start + stride; end <= len(all)-minBaseline; end += stride {
 			inside := sofar[end] - sofar[start]
-			surprise := 2 * (logLikelihood(inside, end-start) + logLikelihood(missed-inside, len(all)-(end-start)) - logLikelihood(missed, len(all)))
+			surprise := changes.Surprise(shareOf(inside, end-start), shareOf(missed-inside, len(all)-(end-start)))
 			if surprise > most {
 				from, to, most, found = start, end, surprise, true
 			}
@@ -132,8 +115,7 @@ func isSteady(all []passage) bool {
 
 // isUsualRun reports whether chance can make that many keys in a row go missing among some passages.
 func isUsualRun(run int, all []passage) bool {
-	const minChance = 0.001
-	return float64(len(all))*math.Pow(1-shareArrived(all), float64(run)) >= minChance
+	return float64(len(all))*math.Pow(1-shareArrived(all), float64(run)) >= minChanceOfRun
 }
 
 func longestMissingRun(all []passage) (longest int) {

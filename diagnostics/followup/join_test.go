@@ -21,7 +21,6 @@ func (messages) CountStored(context.Context, int64, int64) (map[string]uint64, e
 }
 
 func (all messages) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
-	q.Among = nil
 	return trailtest.ScanSteps(all, q, visit)
 }
 

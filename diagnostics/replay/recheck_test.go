@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -11,7 +12,6 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
-	"github.com/contrailmq/contrail/tracing/trail/trailtest"
 )
 
 // A flow is a cluster in which a message's key arrives in the next step as soon as the message is replayed.
@@ -23,16 +23,23 @@ type flow struct {
 
 func (f *flow) Select(_ context.Context, q *trail.Selection, _ *trail.Message) (all []trail.Message, _ error) {
 	f.locked(func() {
-		all = slices.DeleteFunc(slices.Clone(f.messages), func(m trail.Message) bool { return !slices.Contains(q.IDs, m.ID) })
+		for i := range f.messages {
+			if _, isListed := slices.BinarySearch(q.IDs, f.messages[i].ID); isListed {
+				all = append(all, f.messages[i])
+			}
+		}
 	})
 	return all, nil
 }
 
 // ScanSteps gives each message its ID as a key, and adds an order from the time when the step still worked.
-func (f *flow) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
-	var all []trail.Message
+func (f *flow) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.Message) error) (err error) {
+	var m trail.Message
 	add := func(id, topic string, at int64) {
-		all = append(all, trail.Message{ID: id, Topic: topic, Keys: []string{id}, AppendedMicros: at})
+		if topic == q.Steps[0].Topic && q.FromMicros <= at && at < q.ToMicros {
+			m.ID, m.Keys, m.AppendedMicros = id, []string{id}, at
+			err = cmp.Or(err, visit(&m))
+		}
 	}
 	add("earlier", "orders", 1)
 	add("earlier", "bookings", 1)
@@ -48,8 +55,7 @@ func (f *flow) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.
 			}
 		}
 	})
-	q.Among = nil // a long list is slow to search here
-	return trailtest.ScanSteps(all, q, visit)
+	return err
 }
 
 func (*flow) SampleIDs(context.Context, trail.IDSample, func(*trail.Message) error) error { return nil }

@@ -1,8 +1,7 @@
 package reported
 
 import (
-	"math"
-
+	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -21,64 +20,50 @@ const (
 // counts sums consecutive periods.
 type counts struct{ messages, withError, withAlike float64 }
 
-func (c *counts) add(r *trail.ErrorRate, sign float64) {
-	c.messages += sign * float64(r.Messages)
-	c.withError += sign * float64(r.WithError)
-	c.withAlike += sign * float64(r.WithAlike)
+func countsOf(periods []trail.ErrorRate) (c counts) {
+	for _, r := range periods {
+		c.messages += float64(r.Messages)
+		c.withError += float64(r.WithError)
+		c.withAlike += float64(r.WithAlike)
+	}
+	return c
 }
 
 func (c *counts) share() float64 { return min(1, c.withError/c.messages) }
-
-// logLikelihood returns the logarithm of the probability of the counts, if each message has the error with the same probability.
-func (c *counts) logLikelihood() float64 {
-	p := c.share()
-	if p == 0 || p == 1 {
-		return 0
-	}
-	return c.messages * (p*math.Log(p) + (1-p)*math.Log(1-p))
-}
 
 // An onset is the time from which an error has been clearly more frequent than before.
 type onset struct {
 	fromMicros, lastMicros int64
 	before, after          counts // after ends with the error's last period
-	split                  int    // the index of the first period after
-	evidence               float64
 }
 
 // findOnset returns the split of the periods that best explains them as two different shares, if the later one is clearly higher.
 // An error that is as old as the reports has no onset.
-func findOnset(periods []trail.ErrorRate) (best onset, found bool) {
+func findOnset(periods []trail.ErrorRate) (o onset, found bool) {
 	for len(periods) > 0 && periods[len(periods)-1].WithError == 0 {
 		periods = periods[:len(periods)-1]
 	}
-	var all, before counts
-	for i := range periods {
-		all.add(&periods[i], 1)
+	var first changes.Split // at the error's first period
+	share := func(i int) changes.Share {
+		return changes.Share{Part: float64(periods[i].WithError), Total: float64(periods[i].Messages)}
 	}
-	var first onset // at the error's first period
-	after, strongest := all, float64(minEvidence)
-	for i := range periods {
-		if before.messages >= minBaseline && after.withError >= minAffected && after.share() > before.share() {
-			o := onset{fromMicros: periods[i].FromMicros, lastMicros: periods[len(periods)-1].LastMicros, before: before, after: after, split: i,
-				evidence: 2 * (before.logLikelihood() + after.logLikelihood() - all.logLikelihood())}
-			if o.evidence >= strongest {
-				best, strongest = o, o.evidence
-			}
-			if before.withError == 0 {
-				first = o
-			}
+	best := changes.BestSplit(len(periods), share, func(x *changes.Split) bool {
+		hasRisen := min(1, x.After.Part/x.After.Total) > x.Before.Part/x.Before.Total
+		isEligible := x.Before.Total >= minBaseline && x.After.Part >= minAffected && hasRisen
+		if isEligible && x.Before.Part == 0 {
+			first = *x
 		}
-		before.add(&periods[i], 1)
-		after.add(&periods[i], -1)
+		return isEligible
+	})
+	if best.Surprise < minEvidence {
+		return onset{}, false
 	}
-	if best.split == 0 {
-		return best, false
-	}
-	if first.evidence >= nearlyBest*strongest { // a new error's first few messages belong to it, and a replay must not miss them
+	if first.Surprise >= nearlyBest*best.Surprise { // a new error's first few messages belong to it, and a replay must not miss them
 		best = first
 	}
-	return best, best.isClear() && !best.isPeriodic(periods[:best.split], periods[best.split:])
+	before, after := periods[:best.At], periods[best.At:]
+	o = onset{fromMicros: after[0].FromMicros, lastMicros: after[len(after)-1].LastMicros, before: countsOf(before), after: countsOf(after)}
+	return o, o.isClear() && !o.isPeriodic(before, after)
 }
 
 // isClear reports whether the rise is large. A release that moves the failing line gives an old error a new ID, so whatever similar

@@ -172,10 +172,7 @@ func (w *Watcher) history(ctx context.Context, q trail.ErrorRateQuery, now time.
 	q.FineFromMicros = now.Add(-recentPeriod).Truncate(time.Minute).UnixMicro()
 	q.FromMicros = q.FineFromMicros
 	periods, err := w.Trail.ErrorRate(ctx, q)
-	var recent counts
-	for i := range periods {
-		recent.add(&periods[i], 1)
-	}
+	recent := countsOf(periods)
 	if err != nil || recent.messages >= maxCompared {
 		return periods, err
 	}

@@ -9,17 +9,23 @@ import (
 
 // ScanSteps implements trail.Flows.ScanSteps for a list of messages.
 func ScanSteps(all []trail.Message, q trail.StepScan, visit func(*trail.Message) error) error {
+	among := map[string]bool{}
+	for _, key := range q.Among {
+		among[key] = true
+	}
+	isSelected := func(m *trail.Message) bool {
+		inRange := q.FromMicros <= m.AppendedMicros && m.AppendedMicros < q.ToMicros
+		if !inRange || m.Hidden() && !q.Undelivered || !slices.ContainsFunc(q.Steps, func(step trail.FlowStep) bool { return step.Has(m) }) {
+			return false
+		}
+		return len(among) == 0 || among[m.TraceIn] || slices.ContainsFunc(m.Keys, func(key string) bool { return among[key] })
+	}
 	var m trail.Message // reused, as by the store
 	for i := range all {
-		m = all[i]
-		inRange := q.FromMicros <= m.AppendedMicros && m.AppendedMicros < q.ToMicros
-		inSteps := slices.ContainsFunc(q.Steps, func(step trail.FlowStep) bool { return step.Has(&m) })
-		isListed := len(q.Among) == 0 || slices.Contains(q.Among, m.TraceIn) ||
-			slices.ContainsFunc(m.Keys, func(key string) bool { return slices.Contains(q.Among, key) })
-		if !inRange || !inSteps || !isListed || m.Hidden() && !q.Undelivered {
+		if !isSelected(&all[i]) {
 			continue
 		}
-		if !q.WithIDs {
+		if m = all[i]; !q.WithIDs {
 			m.IDs = trail.IDSet{}
 		}
 		if err := visit(&m); err != nil {

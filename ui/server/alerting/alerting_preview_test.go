@@ -3,13 +3,16 @@ package alerting
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/deadline"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/trailtest"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 )
@@ -21,8 +24,12 @@ type steadyTrail struct {
 	began, tooLarge time.Time // the first message, and the start of an hour that cannot be checked
 }
 
-func (steadyTrail) Coverage(_ context.Context, from, to int64) trail.Coverage {
-	return trail.Coverage{FromMicros: from, ToMicros: to}
+func (s steadyTrail) Coverage(_ context.Context, from, to int64) trail.Coverage {
+	return trail.Coverage{FromMicros: from, ToMicros: to, Gaps: []trail.Gap{{Code: trail.GapLost, FromMicros: s.lost.UnixMicro(), ToMicros: s.lost.UnixMicro()}}}
+}
+
+func (steadyTrail) CountStored(context.Context, int64, int64) (map[string]uint64, error) {
+	return nil, nil
 }
 
 func (s steadyTrail) Search(_ context.Context, q trail.Query) (m trail.Matches, _ error) {
@@ -32,20 +39,23 @@ func (s steadyTrail) Search(_ context.Context, q trail.Query) (m trail.Matches, 
 	return m, nil
 }
 
-func (s steadyTrail) Unmatched(_ context.Context, q trail.DeadlineQuery, _ string) (m trail.Misses, _ error) {
-	if q.FromMicros == s.tooLarge.UnixMicro() {
-		return m, trail.ErrTooLarge
+func (s steadyTrail) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
+	within, minute := 5*time.Minute.Microseconds(), time.Minute.Microseconds()
+	if q.Identify && q.FromMicros+within == s.tooLarge.UnixMicro() {
+		return trail.ErrTooLarge
 	}
-	m.Coverage = trail.Coverage{FromMicros: q.FromMicros, ToMicros: q.ToMicros,
-		Gaps: []trail.Gap{{Code: trail.GapLost, FromMicros: s.lost.UnixMicro(), ToMicros: s.lost.UnixMicro()}}}
-	for at := q.FromMicros; at < q.ToMicros; at += time.Minute.Microseconds() {
-		c := trail.MissCount{AtMicros: at, Total: 100}
-		if at == s.burst.UnixMicro() || at == s.lost.UnixMicro() {
-			c.Missed = 30
+	var all []trail.Message
+	for at := q.FromMicros / minute * minute; at < q.ToMicros; at += minute {
+		for i := range 100 {
+			m := trail.Message{ID: fmt.Sprint(at, "-", i), Topic: "orders", AppendedMicros: at}
+			m.Keys = []string{m.ID}
+			all = append(all, m)
+			if m.Topic = "payments"; i >= 30 || at+within != s.burst.UnixMicro() && at+within != s.lost.UnixMicro() {
+				all = append(all, m)
+			}
 		}
-		m.Minutes = append(m.Minutes, c)
 	}
-	return m, nil
+	return trailtest.ScanSteps(all, q, visit)
 }
 
 func TestPreviewOfADeadline(t *testing.T) {
@@ -55,11 +65,11 @@ func TestPreviewOfADeadline(t *testing.T) {
 		t.Fatal(err)
 	}
 	from := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
-	if _, err := previewMisses(t.Context(), call.NoTrail{}, rule, from, from.Add(time.Hour)); !errors.Is(err, call.ErrNoTrail) {
+	if _, err := previewMisses(t.Context(), call.NoTrail{}, rule, inspect.Group{}, from, from.Add(time.Hour)); !errors.Is(err, call.ErrNoTrail) {
 		t.Errorf("without a trail: %v", err)
 	}
 	store := steadyTrail{burst: from.Add(119 * time.Minute), lost: from.Add(200 * time.Minute)}
-	got, err := previewMisses(t.Context(), store, rule, from, from.Add(4*time.Hour))
+	got, err := previewMisses(t.Context(), store, rule, inspect.Group{}, from, from.Add(4*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +82,7 @@ func TestPreviewOfADeadline(t *testing.T) {
 	}
 
 	store = steadyTrail{began: from.Add(2 * time.Hour), tooLarge: from.Add(3 * time.Hour)}
-	got, err = previewMisses(t.Context(), store, rule, from, from.Add(4*time.Hour))
+	got, err = previewMisses(t.Context(), store, rule, inspect.Group{}, from, from.Add(4*time.Hour))
 	want = []api.RulePeriod{{From: store.tooLarge.UnixMilli(), Until: from.Add(4 * time.Hour).UnixMilli()}}
 	if err != nil || !slices.Equal(got.Unknown, want) || got.Totals[30] != 0 || got.Totals[90] != 300 {
 		t.Errorf("with an empty hour and one that is too large: got the unknown periods %v and error %v", got.Unknown, err)
@@ -80,7 +90,7 @@ func TestPreviewOfADeadline(t *testing.T) {
 
 	// The first minute after an hour with a gap is only a part of its window, so its share says nothing.
 	store.burst = from.Add(4 * time.Hour)
-	got, err = previewMisses(t.Context(), store, rule, from, from.Add(5*time.Hour))
+	got, err = previewMisses(t.Context(), store, rule, inspect.Group{}, from, from.Add(5*time.Hour))
 	want = []api.RulePeriod{{From: from.Add(3 * time.Hour).UnixMilli(),
 		Until: store.burst.Add(2 * time.Minute).UnixMilli()}}
 	if err != nil || !slices.Equal(got.Unknown, want) || len(got.Firing) != 1 || got.Firing[0].From != want[0].Until {
