@@ -29,7 +29,7 @@ const (
 
 // readAttempts adds the unmatched attempts to the lifecycles. With details, the errors have their stacks and, if a message is a dead
 // letter, their history.
-func (s *Reader) readAttempts(ctx context.Context, lookups []*lookup, details bool) error {
+func (s lifecycles) readAttempts(ctx context.Context, lookups []*lookup, details bool) error {
 	var ids, dead []string
 	for _, l := range lookups {
 		ids = append(ids, l.id)
@@ -73,7 +73,7 @@ func (s *Reader) readAttempts(ctx context.Context, lookups []*lookup, details bo
 }
 
 // finishError derives the other fields of a report's error, and masks it.
-func (s *Reader) finishError(r *trail.AttemptRow) {
+func (s lifecycles) finishError(r *trail.AttemptRow) {
 	e := &r.Error
 	if f, ok := trail.ParseListenerFailure(e.Detail); ok && f.ID == r.ID {
 		r.Clues.Stated = f.Attempt
@@ -86,7 +86,7 @@ func (s *Reader) finishError(r *trail.AttemptRow) {
 }
 
 // addHistory adds to each error when it was first reported, and how many messages in each of the dead-letter topics have died of it.
-func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTopics []string) error {
+func (s lifecycles) addHistory(ctx context.Context, all []trail.AttemptRow, deadTopics []string) error {
 	byID := map[string][]*trail.HandlerError{}
 	for i := range all {
 		if e := &all[i].Error; e.ID != "" {
@@ -127,7 +127,7 @@ func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTop
 }
 
 // countEndings counts the messages in a dead-letter topic by the ID of the error that ended their last attempt.
-func (s *Reader) countEndings(ctx context.Context, failures scan, deadTopic string) (map[string]int64, error) {
+func (s lifecycles) countEndings(ctx context.Context, failures scan, deadTopic string) (map[string]int64, error) {
 	ofDead, err := s.reportsOfDead(ctx, deadTopic)
 	if err != nil {
 		return nil, err
@@ -165,32 +165,32 @@ func (s *Reader) countEndings(ctx context.Context, failures scan, deadTopic stri
 var isSurelyOfGroup = expr.Or(col.Group.IsNot(""), col.Duration.Is(noSpan))
 
 // reportsOfDead matches the reports about the messages in a dead-letter topic, unless they name another group.
-func (s *Reader) reportsOfDead(ctx context.Context, topic string) (expr.Bool, error) {
+func (s lifecycles) reportsOfDead(ctx context.Context, topic string) (expr.Bool, error) {
 	isDead, err := s.hasIDIn(ctx, topic, 0)
 	return expr.And(col.Group.In("", strings.TrimPrefix(topic, trail.DeadPrefix)), isDead), err
 }
 
 // hasIDIn returns the condition for the reports about the messages that a topic has stored since a time. It lists the IDs of the
 // unwritten messages, so that they need not be written first.
-func (s *Reader) hasIDIn(ctx context.Context, topic string, from int64) (expr.Bool, error) {
-	s, err := s.steady(ctx)
+func (s lifecycles) hasIDIn(ctx context.Context, topic string, from int64) (expr.Bool, error) {
+	v, err := s.view(ctx)
 	if err != nil {
 		return expr.False, err
 	}
 	stored := messageRows.since(from, col.Topic.Is(topic))
-	unwritten := messageRows.since(max(from, s.fixed.storedUntil(messageRows)), stored.where)
+	unwritten := messageRows.since(max(from, v.storedUntil(messageRows)), stored.where)
 	listed, err := s.withIDOf(ctx, unwritten)
 	if s.memory != nil { // none counts as written
 		return listed, err
 	}
 	if err == nil && listed.Eval == nil { // there are too many
-		listed, err = expr.False, s.fixed.writeHeld(ctx)
+		listed, err = expr.False, v.writeHeld(ctx)
 	}
 	return expr.Or(expr.OnServer("id GLOBAL IN ("+stored.sql(col.ID.To(new(string)))+")"), listed), err
 }
 
 // matchAttempts matches the attempts of complete lifecycles to their deliveries.
-func (s *Reader) matchAttempts(ctx context.Context, lookups []*lookup) error {
+func (s lifecycles) matchAttempts(ctx context.Context, lookups []*lookup) error {
 	if s.scope.Restriction() != nil {
 		return s.matchAnew(ctx, lookups)
 	}
@@ -204,7 +204,7 @@ func (s *Reader) matchAttempts(ctx context.Context, lookups []*lookup) error {
 
 // matchAnew is like matchAttempts, but reads the records that it needs. It reads those of hidden groups too, because their reports
 // would otherwise seem to fit a visible one, and then removes every attempt that may belong to a hidden group.
-func (s *Reader) matchAnew(ctx context.Context, lookups []*lookup) error {
+func (s lifecycles) matchAnew(ctx context.Context, lookups []*lookup) error {
 	lookups = slices.DeleteFunc(slices.Clone(lookups), func(l *lookup) bool { return len(l.Attempts) == 0 })
 	if len(lookups) == 0 {
 		return nil
@@ -215,7 +215,9 @@ func (s *Reader) matchAnew(ctx context.Context, lookups []*lookup) error {
 		l.Attempts = nil
 	}
 	r := s.scope.Restriction()
-	all, err := s.unrestricted().steady(ctx)
+	all := s
+	all.snapshot = s.unrestricted()
+	v, err := s.view(ctx)
 	if err == nil {
 		err = all.readCopiesByID(ctx, whole, true)
 	}
@@ -228,7 +230,7 @@ func (s *Reader) matchAnew(ctx context.Context, lookups []*lookup) error {
 		return err
 	}
 	// The coverage of a lifecycle depends only on the oldest copy in each broker group.
-	oldest := trail.Lifecycle{ShippedTo: all.fixed.ShippedToMicros}
+	oldest := trail.Lifecycle{ShippedTo: v.ShippedToMicros}
 	for _, w := range whole {
 		oldest.Messages = append(oldest.Messages, w.Messages...)
 	}
@@ -251,7 +253,11 @@ func (s *Reader) matchAnew(ctx context.Context, lookups []*lookup) error {
 }
 
 // Attempts implements trail.Handlers.
-func (s *Reader) Attempts(ctx context.Context, ids []string) (map[string][]trail.Attempt, error) {
+func (reader *Reader) Attempts(ctx context.Context, ids []string) (map[string][]trail.Attempt, error) {
+	return reader.lifecycles().attemptsByID(ctx, ids)
+}
+
+func (s lifecycles) attemptsByID(ctx context.Context, ids []string) (map[string][]trail.Attempt, error) {
 	var lookups []*lookup
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
 		lookups = append(lookups, &lookup{id: id})
@@ -279,7 +285,11 @@ type reportProbe struct {
 }
 
 // HasReports implements trail.Handlers. Unlike other queries, it does not contact the shippers.
-func (s *Reader) HasReports(context.Context) bool {
+func (reader *Reader) HasReports(ctx context.Context) bool {
+	return reader.lifecycles().hasReports(ctx)
+}
+
+func (s lifecycles) hasReports(context.Context) bool {
 	if p := s.reports.Load(); p != nil && time.Now().Before(p.until) {
 		return p.found
 	}
@@ -287,7 +297,7 @@ func (s *Reader) HasReports(context.Context) bool {
 	ctx, cancel := context.WithTimeout(forWriter(context.Background()), time.Second)
 	defer cancel()
 	p := &reportProbe{}
-	err := s.all().ofReports().each(ctx, attemptRows.where().first(1, order{}), func() { p.found = true }, col.Topic.To(new(string)))
+	err := s.own().ofReports().each(ctx, attemptRows.where().first(1, order{}), func() { p.found = true }, col.Topic.To(new(string)))
 	if s.memory != nil { // asking again costs nothing
 		return p.found
 	}
@@ -303,7 +313,11 @@ func (s *Reader) HasReports(context.Context) bool {
 }
 
 // Reported implements trail.Handlers.
-func (s *Reader) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, error) {
+func (reader *Reader) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, error) {
+	return reader.lifecycles().reportedIDs(ctx, q)
+}
+
+func (s lifecycles) reportedIDs(ctx context.Context, q trail.AttemptQuery) ([]string, error) {
 	reports := attemptRows.between(q.FromMicros, q.ToMicros, col.ErrorID.IsIfSet(q.Error))
 	if q.Failed || q.Error != "" {
 		reports = reports.and(hasError)
@@ -348,7 +362,7 @@ const rowsPerMessage = 40
 // byReports returns the condition for the messages that q selects by a state that depends on reports or by its error, or True if
 // it has neither. It examines the reports that arrived between two times, for at most budget if that is not 0. group may be empty. missing
 // is not nil if a limit has ended the search early, or if reports are lost.
-func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, topics []string, from, to int64,
+func (s searches) byReports(ctx context.Context, q *trail.Query, group string, topics []string, from, to int64,
 	budget time.Duration) (where expr.Bool, missing *trail.Gap, err error) {
 	retried := q.State == trail.StateRetriedAfterError
 	if q.State != trail.StateSwallowed && !retried && q.Error == "" {
@@ -357,11 +371,11 @@ func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, to
 	began, wanted := time.Now(), strings.ToLower(strings.TrimSpace(q.Error))
 	among := trail.AttemptQuery{Topics: topics, Group: group, FromMicros: from - maxClockSkew, ToMicros: to, Failed: true, Error: wanted,
 		NotDead: retried, Limit: maxErrorMessages}
-	candidates, err := s.Reported(ctx, among)
+	candidates, err := s.reportedIDs(ctx, among)
 	complete := len(candidates) < maxErrorMessages
 	if soon := q.ToMicros + reportDelay.Microseconds(); !complete && soon < to { // later errors must not crowd out those of the range
 		among.ToMicros = soon
-		candidates, err = s.Reported(ctx, among)
+		candidates, err = s.reportedIDs(ctx, among)
 	}
 	if err != nil {
 		return expr.False, nil, err
@@ -379,7 +393,7 @@ func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, to
 			complete = false
 			break
 		}
-		found, err := s.Attempts(ctx, chunk)
+		found, err := s.attemptsByID(ctx, chunk)
 		if err != nil {
 			return expr.False, nil, err
 		}

@@ -132,7 +132,7 @@ func (s *Store) WriteAttempts(ctx context.Context, token string, b *AttemptBlock
 }
 
 // attemptsOf returns the reports of a scan. more returns the outputs that it needs besides those of the attempt itself.
-func (s *Reader) attemptsOf(ctx context.Context, q scan, more func(e *trail.HandlerError, spans *[]int64) []expr.Output) ([]trail.AttemptRow, error) {
+func (s lifecycles) attemptsOf(ctx context.Context, q scan, more func(e *trail.HandlerError, spans *[]int64) []expr.Output) ([]trail.AttemptRow, error) {
 	var r trail.AttemptRow
 	var spans []int64
 	c, all := &r.Clues, []trail.AttemptRow{}
@@ -171,7 +171,7 @@ func (s *Store) AttemptsWith(ctx context.Context, spans []uint64, sinceMicros in
 	isWanted := func(id int64) bool { return wanted[id] }
 	hasOne := expr.Or(col.Span.Test("$1", isWanted), col.Spans.Any("$1", isWanted))
 	hasOne.SQL = "arrayExists(x -> reinterpretAsInt64(x) IN " + expr.NumberList(ids) + ", arrayPushBack(spans, span))" // has the long list only once
-	return s.all().attemptsOf(forWriter(ctx), attemptRows.since(sinceMicros, hasSpan, hasOne).first(maxParents, order{}),
+	return s.all().lifecycles().attemptsOf(forWriter(ctx), attemptRows.since(sinceMicros, hasSpan, hasOne).first(maxParents, order{}),
 		func(_ *trail.HandlerError, spans *[]int64) []expr.Output { return []expr.Output{col.Spans.To(spans)} })
 }
 
@@ -179,10 +179,7 @@ func (s *Store) AttemptsWith(ctx context.Context, spans []uint64, sinceMicros in
 func (s *Store) TopicsOf(ctx context.Context, ids []string) (map[string][]string, error) {
 	topics := map[string][]string{}
 	ctx = trail.Pin(ctx)
-	reader, err := s.Read(trail.Everything).steady(ctx)
-	if err != nil {
-		return nil, err
-	}
+	reader := s.Read(trail.Everything).lifecycles()
 	for chunk := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(ids))), trail.MaxAttemptIDs) {
 		lookups := make([]*lookup, len(chunk))
 		for i, id := range chunk {

@@ -48,7 +48,7 @@ const (
 // Slices lists the slices that a backup must copy.
 func (s *Store) Slices(ctx context.Context) (all []Slice, err error) {
 	for _, t := range backupTables {
-		err = s.all().query(ctx, func(rows driver.Rows) error {
+		err = s.own().query(ctx, func(rows driver.Rows) error {
 			one := Slice{Table: t.name, Revision: sliceRevision}
 			err := rows.Scan(&one.Hour, &one.Rows)
 			all = append(all, one)
@@ -139,12 +139,12 @@ func (s *Store) Restore(ctx context.Context, of Slice, until *Until, r io.Reader
 // node's journal is shipped in order, so it is complete up to that node's newest row.
 func (s *Store) FinishRestore(ctx context.Context, node string, until *Until) error {
 	ctx = forWriter(ctx)
-	extents, err := s.all().extents(ctx)
+	extents, err := s.all().evidence().extents(ctx)
 	if err != nil {
 		return err
 	}
 	var covered []trail.Shipped
-	err = s.all().stream(ctx, func(rows driver.Rows) error {
+	err = s.own().stream(ctx, func(rows driver.Rows) error {
 		r := trail.Shipped{AtMicros: until.Micros}
 		err := rows.Scan(&r.Source, &r.Node, &r.Broker, &r.ToMicros)
 		covered = append(covered, r)

@@ -174,7 +174,7 @@ func lifeOf(s *Reader, id string) error {
 
 func spansIn(s *Reader, where string, want int) error {
 	n := 0
-	err := s.query(context.Background(), func(driver.Rows) error { n++; return nil },
+	err := s.snapshot().query(context.Background(), func(driver.Rows) error { n++; return nil },
 		fmt.Sprintf("SELECT * FROM %s.otel_traces WHERE %s LIMIT 20000", s.o.Database, where))
 	if err == nil && want >= 0 && n != want {
 		err = fmt.Errorf("%d spans, want %d", n, want)
@@ -185,7 +185,7 @@ func spansIn(s *Reader, where string, want int) error {
 // sizes logs the size of each table.
 func sizes(t *testing.T, s *Reader) {
 	t.Helper()
-	lines, err := collect(context.Background(), s, func(r driver.Rows) (string, error) {
+	lines, err := collect(context.Background(), s.snapshot(), func(r driver.Rows) (string, error) {
 		var table string
 		var rows, bytes, parts uint64
 		err := r.Scan(&table, &rows, &bytes, &parts)

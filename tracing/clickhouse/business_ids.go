@@ -62,7 +62,7 @@ func stateOf(shape string, h *trail.IDHasher) businessid.State {
 }
 
 // IDHasher implements trail.BusinessIDs.
-func (s *Reader) IDHasher() *trail.IDHasher {
+func (s *Store) IDHasher() *trail.IDHasher {
 	if s.o.IDHasher == nil {
 		return nil
 	}
@@ -88,7 +88,7 @@ type visibleShape struct {
 // maxKnownShapes limits the memory of an idDecoder.
 const maxKnownShapes = 10_000
 
-func (s *Reader) newIDDecoder() *idDecoder {
+func (s index) newIDDecoder() *idDecoder {
 	return &idDecoder{hasher: s.IDHasher(), hides: s.scope.HidesID, known: map[topicShape]*visibleShape{}}
 }
 
@@ -148,7 +148,7 @@ func (d *idDecoder) visible(m *trail.Message, shape string) *visibleShape {
 }
 
 // messagesWithIDs is like messages, and also sets their IDs.
-func (s *Reader) messagesWithIDs(ctx context.Context, q scan) ([]trail.Message, error) {
+func (s index) messagesWithIDs(ctx context.Context, q scan) ([]trail.Message, error) {
 	d := s.newIDDecoder()
 	if d.hasher == nil {
 		return s.messages(ctx, q)
@@ -157,7 +157,7 @@ func (s *Reader) messagesWithIDs(ctx context.Context, q scan) ([]trail.Message, 
 		trail.Message
 		storedIDs
 	}
-	rows, err := list(ctx, s, q, func(r *row) []expr.Output { return append(messageFields(&r.Message), r.outputs()...) })
+	rows, err := list(ctx, s.snapshot, q, func(r *row) []expr.Output { return append(messageFields(&r.Message), r.outputs()...) })
 	all := make([]trail.Message, len(rows))
 	for i := range rows {
 		all[i] = rows[i].Message
@@ -168,7 +168,7 @@ func (s *Reader) messagesWithIDs(ctx context.Context, q scan) ([]trail.Message, 
 }
 
 // searchedHash returns the hash of a query's key as a business ID, or 0 if the query does not search IDs.
-func (s *Reader) searchedHash(q *trail.Query) int64 {
+func (s index) searchedHash(q *trail.Query) int64 {
 	if q.Key == "" || q.Field == "" {
 		return 0
 	}
@@ -181,7 +181,7 @@ func (s *Reader) searchedHash(q *trail.Query) int64 {
 func searchesKeys(q *trail.Query) bool { return q.Field == "" || q.Field == trail.AnyField }
 
 // placesOfKeyOrID returns a hint for the messages that have a query's key.
-func (s *Reader) placesOfKeyOrID(ctx context.Context, q *trail.Query) (expr.Bool, error) {
+func (s index) placesOfKeyOrID(ctx context.Context, q *trail.Query) (expr.Bool, error) {
 	hashes := []int64{hashOfName(q.Key)}
 	if hash := s.searchedHash(q); hash != 0 {
 		hashes = append(hashes, hash)
@@ -190,7 +190,7 @@ func (s *Reader) placesOfKeyOrID(ctx context.Context, q *trail.Query) (expr.Bool
 }
 
 // hasKeyOrID returns the condition for the messages that have a query's key where its Field says.
-func (s *Reader) hasKeyOrID(ctx context.Context, q *trail.Query) (expr.Bool, error) {
+func (s index) hasKeyOrID(ctx context.Context, q *trail.Query) (expr.Bool, error) {
 	asKey := expr.False
 	if searchesKeys(q) {
 		asKey = col.Keys.Has(q.Key)
@@ -243,7 +243,7 @@ func hasHashAt(indexes []int64, hash int64) expr.Bool {
 }
 
 // setMatchedFields sets MatchedField in the results of a query.
-func (s *Reader) setMatchedFields(q *trail.Query, found []trail.Message) {
+func (s index) setMatchedFields(q *trail.Query, found []trail.Message) {
 	hash := s.searchedHash(q)
 	for i := 0; hash != 0 && i < len(found); i++ {
 		switch m := &found[i]; {

@@ -26,7 +26,8 @@ var (
 var isChange = expr.Not(col.Kind.In("connect", "disconnect", trail.KindRefusal, "verify", "dead-letter-resent"))
 
 // Changes implements trail.Changes.
-func (s *Reader) Changes(ctx context.Context, q trail.ChangesQuery) ([]trail.Repeated, error) {
+func (reader *Reader) Changes(ctx context.Context, q trail.ChangesQuery) ([]trail.Repeated, error) {
+	s := reader.sums()
 	ofFollower := expr.And(col.Kind.Is(trail.KindLeaderChange), col.EventDetail.Of(trail.DetailState).In(trail.StateFollows, trail.StateNoLeader))
 	events := eventRows.between(q.FromMicros, q.ToMicros, isChange, expr.Not(ofFollower))
 	if q.Topics != nil {
@@ -108,6 +109,6 @@ func (c *changeList) result() []trail.Repeated {
 }
 
 // TopicEvents implements trail.TopicEvents.
-func (s *Reader) TopicEvents(ctx context.Context, topics []string, from int64) ([]trail.Event, error) {
-	return s.newestEvents(ctx, eventRows.since(from, col.Kind.Is(trail.AboutTopic), col.Topic.In(topics...)), maxEvents)
+func (reader *Reader) TopicEvents(ctx context.Context, topics []string, from int64) ([]trail.Event, error) {
+	return reader.sums().newestEvents(ctx, eventRows.since(from, col.Kind.Is(trail.AboutTopic), col.Topic.In(topics...)), maxEvents)
 }

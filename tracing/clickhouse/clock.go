@@ -17,7 +17,7 @@ const clockMessages = 500_000
 
 // senderClock estimates the clock error of a message's producer, if the message's timestamps are
 // implausible.
-func (s *Reader) senderClock(ctx context.Context, m *trail.Message) (c trail.SenderClock, err error) {
+func (s lifecycles) senderClock(ctx context.Context, m *trail.Message) (c trail.SenderClock, err error) {
 	if !m.HasSuspectClock() || m.ProducerClient == "" {
 		return c, nil
 	}

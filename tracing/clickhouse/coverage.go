@@ -14,7 +14,7 @@ import (
 const toleratedLag = 3_000_000
 
 // coverage returns the coverage of a time range, with the gaps that every kind of query has.
-func (s *Reader) coverage(sh *shipping, from, to int64) trail.Coverage {
+func (s evidence) coverage(sh *shipping, from, to int64) trail.Coverage {
 	now := time.Now()
 	c := trail.Coverage{FromMicros: from, ToMicros: min(to, sh.progress.at), Removals: s.Removals()}
 	for i := range sh.holes {
@@ -90,12 +90,12 @@ func holeText(h *trail.Shipped) string {
 func timestamp(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339) }
 
 // Coverage implements trail.Reader.
-func (s *Reader) Coverage(ctx context.Context, from, to int64) trail.Coverage {
-	return s.searchCoverage(ctx, from, to, "")
+func (reader *Reader) Coverage(ctx context.Context, from, to int64) trail.Coverage {
+	return reader.evidence().searchCoverage(ctx, from, to, "")
 }
 
 // searchCoverage returns the coverage of a search for messages of a topic, or of all topics.
-func (s *Reader) searchCoverage(ctx context.Context, from, to int64, topic string) trail.Coverage {
+func (s evidence) searchCoverage(ctx context.Context, from, to int64, topic string) trail.Coverage {
 	sh, err := s.shipping(ctx, from, to, topic)
 	if err != nil {
 		return trail.Uncovered(trail.GapFailed, reason(err))
@@ -104,13 +104,13 @@ func (s *Reader) searchCoverage(ctx context.Context, from, to int64, topic strin
 }
 
 // whyNothing returns the answer of a search that found no rows.
-func (s *Reader) whyNothing(ctx context.Context, from, to int64, topic string) (trail.Answer, string) {
+func (s evidence) whyNothing(ctx context.Context, from, to int64, topic string) (trail.Answer, string) {
 	c := s.searchCoverage(ctx, from, to, topic)
 	return c.Complete().Absence()
 }
 
 // coverLifecycle sets Coverage and NotRecorded in a lifecycle that has at least one copy.
-func (s *Reader) coverLifecycle(ctx context.Context, l *trail.Lifecycle) error {
+func (s evidence) coverLifecycle(ctx context.Context, l *trail.Lifecycle) error {
 	from, now := l.Messages[0].AppendedMicros, time.Now().UnixMicro()
 	// A loss in any topic counts, because it can hide a retry or a dead letter.
 	sh, err := s.shipping(ctx, from, now, "")
@@ -132,7 +132,7 @@ func (s *Reader) coverLifecycle(ctx context.Context, l *trail.Lifecycle) error {
 			continue
 		}
 		c.Brokers = append(c.Brokers, m.Broker)
-		leaders, err := s.Leaders(ctx, m.Broker, m.AppendedMicros, now)
+		leaders, err := s.leaderships(ctx, m.Broker, m.AppendedMicros, now)
 		if err != nil {
 			return err
 		}

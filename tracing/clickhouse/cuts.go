@@ -19,7 +19,7 @@ var cutColumns = strings.Join([]string{
 
 // LastCut implements trail.Writer.
 func (s *Store) LastCut(ctx context.Context, broker, group string) (c trail.Cut, err error) {
-	err = s.all().query(forWriter(ctx), func(rows driver.Rows) error {
+	err = s.own().query(forWriter(ctx), func(rows driver.Rows) error {
 		return rows.Scan(&c.Broker, &c.Group, &c.Seq, &c.From, &c.To, &c.FromPosition, &c.ToPosition, &c.FromTerm,
 			&c.ToTerm, &c.FromMicros,
 			&c.ToMicros, &c.Node, &c.Mark, &c.AtMicros)

@@ -119,7 +119,7 @@ func TestMigrateOlderStore(t *testing.T) {
 			AtMicros: at, NotRecorded: 1}}); err != nil {
 		t.Fatal(err)
 	}
-	holes, err := s.lastHoles(ctx, 1, 2*at)
+	holes, err := s.searches().lastHoles(ctx, 1, 2*at)
 	if err != nil || len(holes) != 2 {
 		t.Fatalf("%+v %v", holes, err)
 	}

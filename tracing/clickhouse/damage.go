@@ -116,7 +116,7 @@ var vagueErrors = []int32{32, 33, 69, 107}
 // Errors that often have another cause count only if vague is set. The server does not record which file it was.
 func (s *Store) SuspectsDamage(ctx context.Context, since time.Time, vague bool) (bool, error) {
 	codes := slices.DeleteFunc(slices.Clone(readErrors), func(c int32) bool { return !vague && slices.Contains(vagueErrors, c) })
-	names, err := collect(forWriter(ctx), s.all(), scanText, "SELECT name FROM system.errors WHERE last_error_time >="+
+	names, err := collect(forWriter(ctx), s.own(), scanText, "SELECT name FROM system.errors WHERE last_error_time >="+
 		" toDateTime({since:Int64}) AND (has({codes:Array(Int32)}, code) OR last_error_message LIKE '%errno: 5,%')",
 		arg("since", since.Unix()), arg("codes", codes))
 	return len(names) > 0, err
@@ -142,7 +142,7 @@ func (s *Store) RebuildRollup(ctx context.Context, fromMicros, toMicros int64) (
 	const minute, day = 60, 24 * 3600
 	from, to := fromMicros/1e6/minute*minute, (toMicros/1e6/minute+1)*minute
 	from = max(from, (time.Now().Add(-s.o.KeepFor).Unix()/minute+1)*minute)
-	views, err := collect(forWriter(ctx), s.all(), scanText,
+	views, err := collect(forWriter(ctx), s.own(), scanText,
 		"SELECT as_select FROM system.tables WHERE database = {db:String} AND name IN "+expr.List(rollupViews), arg("db", s.o.Database))
 	ctx = clickhouse.Context(ctx, clickhouse.WithSettings(clickhouse.Settings{"mutations_sync": 1, "insert_deduplicate": 0,
 		"max_threads": 1, "max_memory_usage": copyMemory, "max_bytes_before_external_group_by": copyMemory / 2}))

@@ -8,9 +8,10 @@
 // Every insert has a deduplication token, so repeating it has no effect. The rollup_minute table
 // holds per-minute sums, which materialized views maintain.
 //
-// Queries run on a Reader, whose trail.Scope limits them to what a user may see.
+// Questions are asked of a Reader, whose trail.Scope limits them to what a user may see. Each takes a snapshot, which has the
+// scans. reader.go lists the subjects of questions, and what each builds on. The store filters, projects and sums; it does not judge.
 //
-// Most queries are a scan of one table, which Reader.read takes partly from the store and partly from the shippers'
+// Most queries are a scan of one table, which snapshot.read takes partly from the store and partly from the shippers'
 // memory (see package recent). Their results are grouped and joined in Go. SQL that needs all rows at once, to count
 // many of them, has the shippers write their rows first.
 //

@@ -27,7 +27,8 @@ const (
 )
 
 // Repeats implements trail.History.
-func (s *Reader) Repeats(ctx context.Context, q trail.HistoryQuery, visit func(*trail.Copies) error) error {
+func (reader *Reader) Repeats(ctx context.Context, q trail.HistoryQuery, visit func(*trail.Copies) error) error {
+	s := reader.histories()
 	sends := sendsOf(q, q.FromMicros, q.ToMicros)
 	suspects, err := s.suspects(ctx, q, sends)
 	if err != nil {
@@ -51,7 +52,7 @@ func (s *Reader) Repeats(ctx context.Context, q trail.HistoryQuery, visit func(*
 }
 
 // suspects returns a condition that holds for all repeated sends, and for few others.
-func (s *Reader) suspects(ctx context.Context, q trail.HistoryQuery, sends scan) (expr.Bool, error) {
+func (s histories) suspects(ctx context.Context, q trail.HistoryQuery, sends scan) (expr.Bool, error) {
 	var hashes, minutes []int64
 	var err error
 	known, when := true, expr.True
@@ -60,7 +61,7 @@ func (s *Reader) suspects(ctx context.Context, q trail.HistoryQuery, sends scan)
 		minutes, hashes, err = s.nearbyRepeats(ctx, q)
 		when = inMinutes(minutes)
 	} else if known = q.Sends < maxHashedSends || inMemory; known {
-		hashes, known, err = listFew(ctx, s, sends, maxHashedSends, func(h *int64) []expr.Output { return []expr.Output{sendHash.To(h)} })
+		hashes, known, err = listFew(ctx, s.snapshot, sends, maxHashedSends, func(h *int64) []expr.Output { return []expr.Output{sendHash.To(h)} })
 		hashes = repeatedAmong(hashes)
 	}
 	if known && len(hashes) < maxSuspects || inMemory {
@@ -123,7 +124,7 @@ func (c *duplicateCache) get(m searchedMinute, search func() ([]int64, error)) (
 
 // nearbyRepeats returns the hashes of the repeated sends, and the minutes that contain them, in Unix seconds. It stops once
 // it has maxSuspects hashes.
-func (s *Reader) nearbyRepeats(ctx context.Context, q trail.HistoryQuery) (minutes, hashes []int64, err error) {
+func (s histories) nearbyRepeats(ctx context.Context, q trail.HistoryQuery) (minutes, hashes []int64, err error) {
 	minute, overlap := time.Minute.Microseconds(), trail.NearbyRepeats.Microseconds()
 	from, to := q.FromMicros/minute*minute, (q.ToMicros+minute-1)/minute*minute
 	rows := map[int64]int64{}

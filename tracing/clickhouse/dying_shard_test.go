@@ -149,7 +149,7 @@ func TestShardDiesDuringAStream(t *testing.T) {
 		t.Run(fmt.Sprint("shard ", victim+1), func(t *testing.T) {
 			m := newMortalShards(t)
 			rows := 0
-			err := m.stream(t.Context(), func(driver.Rows) error {
+			err := m.snapshot().stream(t.Context(), func(driver.Rows) error {
 				if rows++; rows == 100_000 {
 					m.kill(victim)
 				}

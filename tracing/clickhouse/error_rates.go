@@ -43,7 +43,8 @@ func (c *messageCount) add(row *messageCount) {
 func (c *messageCount) total() int64 { return c.stored + int64(len(c.ids)) }
 
 // RecentErrors implements trail.ErrorRates.
-func (s *Reader) RecentErrors(ctx context.Context, fromMicros int64, minMessages, limit int) (all []trail.RecentError, err error) {
+func (reader *Reader) RecentErrors(ctx context.Context, fromMicros int64, minMessages, limit int) (all []trail.RecentError, err error) {
+	s := reader.sums()
 	var e trail.RecentError
 	var row messageCount
 	var counts fold[trail.RecentError, messageCount]
@@ -63,7 +64,8 @@ func (s *Reader) RecentErrors(ctx context.Context, fromMicros int64, minMessages
 }
 
 // ErrorRate implements trail.ErrorRates. It leaves out the log records without a span, because sampling would inflate their share.
-func (s *Reader) ErrorRate(ctx context.Context, q trail.ErrorRateQuery) (all []trail.ErrorRate, err error) {
+func (reader *Reader) ErrorRate(ctx context.Context, q trail.ErrorRateQuery) (all []trail.ErrorRate, err error) {
+	s := reader.sums()
 	file, _, _ := strings.Cut(q.Error.Place, ":")
 	isError := expr.And(mayBeAcknowledged, col.ErrorID.Is(q.Error.ID))
 	isAlike := expr.And(mayBeAcknowledged, col.ErrorID.IsNot(q.Error.ID), col.ErrorType.Is(q.Error.Type), col.ErrorPlace.HasPrefix(file))

@@ -36,8 +36,8 @@ const maxGroupedCopies = 50_000
 
 // fewCopies groups the rows of a scan by some fields of copyKey, oldest first. It returns false if there are too many rows. Copies are
 // counted by their positions, because a refill can store a row twice.
-func (s *Reader) fewCopies(ctx context.Context, q scan, key func(*copyRow) []expr.Output) (all []trail.Copies, few bool, err error) {
-	rows, few, err := listFew(ctx, s, q, maxGroupedCopies, func(c *copyRow) []expr.Output {
+func (s histories) fewCopies(ctx context.Context, q scan, key func(*copyRow) []expr.Output) (all []trail.Copies, few bool, err error) {
+	rows, few, err := listFew(ctx, s.snapshot, q, maxGroupedCopies, func(c *copyRow) []expr.Output {
 		return append(key(c), col.Keys.To(&c.keys), col.Tag.To(&c.tag), col.Broker.To(&c.broker), col.Position.To(&c.position), col.Appended.To(&c.appended))
 	})
 	if err != nil || !few {
@@ -59,7 +59,7 @@ func (s *Reader) fewCopies(ctx context.Context, q scan, key func(*copyRow) []exp
 }
 
 // manyCopies is like fewCopies for any number of rows, which the server groups.
-func (s *Reader) manyCopies(ctx context.Context, q scan, key func(*copyRow) []expr.Output, visit func(*trail.Copies) error) error {
+func (s histories) manyCopies(ctx context.Context, q scan, key func(*copyRow) []expr.Output, visit func(*trail.Copies) error) error {
 	var row copyRow
 	var c trail.Copies
 	outputs := append(key(&row), col.Keys.To(&row.keys).As("any($1)"), col.Tag.To(&row.tag).As("any($1)"), col.Appended.Min(&row.appended),
@@ -112,7 +112,7 @@ func failures(q trail.HistoryQuery, prefixes ...string) scan {
 }
 
 // fewFailures returns the failed messages, oldest first, or false if there are too many. A review both counts and lists them.
-func (s *Reader) fewFailures(ctx context.Context, q trail.HistoryQuery) ([]trail.Copies, bool, error) {
+func (s histories) fewFailures(ctx context.Context, q trail.HistoryQuery) ([]trail.Copies, bool, error) {
 	type key struct {
 		from, to     int64
 		group, topic string
@@ -121,7 +121,7 @@ func (s *Reader) fewFailures(ctx context.Context, q trail.HistoryQuery) ([]trail
 		all []trail.Copies
 		few bool
 	}
-	r, err := shared(ctx, s, key{q.FromMicros, q.ToMicros, q.Group, q.Topic}, func() (r result, err error) {
+	r, err := shared(ctx, s.snapshot, key{q.FromMicros, q.ToMicros, q.Group, q.Topic}, func() (r result, err error) {
 		r.all, r.few, err = s.fewCopies(ctx, failures(q, trail.RetryPrefix, trail.DeadPrefix), failureKey)
 		return r, err
 	})
@@ -132,7 +132,8 @@ func (s *Reader) fewFailures(ctx context.Context, q trail.HistoryQuery) ([]trail
 const attemptsEach = 20
 
 // Failures implements trail.History.
-func (s *Reader) Failures(ctx context.Context, q trail.HistoryQuery, limit int, visit func(*trail.Copies) error) error {
+func (reader *Reader) Failures(ctx context.Context, q trail.HistoryQuery, limit int, visit func(*trail.Copies) error) error {
+	s := reader.histories()
 	all, few, err := s.fewFailures(ctx, q)
 	if err != nil || few {
 		return errors.Join(err, visitEach(all, visit))
@@ -149,7 +150,8 @@ func (s *Reader) Failures(ctx context.Context, q trail.HistoryQuery, limit int, 
 }
 
 // CountFailures implements trail.History.
-func (s *Reader) CountFailures(ctx context.Context, q trail.HistoryQuery, visit func(*trail.Copies) error) error {
+func (reader *Reader) CountFailures(ctx context.Context, q trail.HistoryQuery, visit func(*trail.Copies) error) error {
+	s := reader.histories()
 	all, few, err := s.fewFailures(ctx, q)
 	if err != nil {
 		return err

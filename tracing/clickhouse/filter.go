@@ -15,7 +15,7 @@ import (
 )
 
 // matchesQuery returns the condition for the messages that a query selects, apart from its time range, its group and its error.
-func (s *Reader) matchesQuery(ctx context.Context, q *trail.Query) (expr.Bool, error) {
+func (s searches) matchesQuery(ctx context.Context, q *trail.Query) (expr.Bool, error) {
 	state, err := s.inState(ctx, q.State)
 	all := []expr.Bool{inTopic(q), state, col.Topic.IsIfSet(q.StoredIn), col.Tag.IsIfSet(q.Tag), col.ProducerGroup.IsIfSet(q.ProducerGroup)}
 	if q.ID != "" {
@@ -39,7 +39,7 @@ func (s *Reader) matchesQuery(ctx context.Context, q *trail.Query) (expr.Bool, e
 
 // deliveredTo returns the condition for the messages that a query's group has received since a time. An empty group matches all
 // messages. A search for dead letters also matches the group's own, which are copies of the messages that it has received.
-func (s *Reader) deliveredTo(ctx context.Context, q *trail.Query, from int64) (expr.Bool, error) {
+func (s searches) deliveredTo(ctx context.Context, q *trail.Query, from int64) (expr.Bool, error) {
 	if q.Group == "" || q.State == trail.StateRetriedAfterError { // its reports are already matched to the deliveries
 		return expr.True, nil
 	}
@@ -106,7 +106,7 @@ func inTopic(q *trail.Query) expr.Bool {
 
 // inState matches a trail.Query state. A message stops counting as scheduled as soon as it is due,
 // although the row of its fired copy arrives a little later.
-func (s *Reader) inState(ctx context.Context, state string) (expr.Bool, error) {
+func (s searches) inState(ctx context.Context, state string) (expr.Bool, error) {
 	parked := expr.And(inParkingTopic, col.Timing.In(trail.TimingParked, trail.TimingRolled))
 	retry, notDue := col.RealTopic.HasPrefix(trail.RetryPrefix), col.Due.From(time.Now().UnixMicro()+1)
 	switch state {
@@ -131,12 +131,12 @@ func (s *Reader) inState(ctx context.Context, state string) (expr.Bool, error) {
 }
 
 // cancelled returns the condition for the copies of canceled messages. A cancel names only the newest copy, so it matches them by ID.
-func (s *Reader) cancelled(ctx context.Context) (expr.Bool, error) {
+func (s searches) cancelled(ctx context.Context) (expr.Bool, error) {
 	cancels := stepRows.where(col.Name.Is(trail.StepCancel))
 	fields := func(t *expr.Tuple) []expr.Output {
 		return []expr.Output{col.Broker.To(&t.Texts[0]), col.Place.To(&t.Numbers[0])}
 	}
-	places, few, err := listFew(ctx, s, cancels, maxJoined, fields)
+	places, few, err := listFew(ctx, s.snapshot, cancels, maxJoined, fields)
 	if err != nil {
 		return expr.False, err
 	}

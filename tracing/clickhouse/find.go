@@ -29,11 +29,8 @@ const (
 var number = regexp.MustCompile(`^[0-9]{3,30}$`)
 
 // Find implements trail.Finder.
-func (s *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts, err error) {
-	s, err = s.steady(ctx)
-	if err != nil {
-		return found, err
-	}
+func (reader *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts, err error) {
+	s := reader.searches()
 	var refused, failed, sent []trail.FoundKey
 	hasText := containsText(q.Text)
 	err = parallel(ctx, []func(context.Context) error{
@@ -52,7 +49,7 @@ func (s *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts
 			return err
 		},
 		func(ctx context.Context) (err error) {
-			if q.Errors && s.HasReports(ctx) {
+			if q.Errors && s.hasReports(ctx) {
 				found.Errors, err = s.findErrors(ctx, q)
 			}
 			return err
@@ -97,7 +94,7 @@ type keySource struct {
 }
 
 // findKeys returns the first matching keys, newest first.
-func (s *Reader) findKeys(ctx context.Context, limit int, source keySource) ([]trail.FoundKey, error) {
+func (s searches) findKeys(ctx context.Context, limit int, source keySource) ([]trail.FoundKey, error) {
 	var keys []string
 	var row trail.FoundKey
 	var dead bool
@@ -129,7 +126,7 @@ func (s *Reader) findKeys(ctx context.Context, limit int, source keySource) ([]t
 }
 
 // findSent is like findKeys for whole keys, which it looks up in the index.
-func (s *Reader) findSent(ctx context.Context, q trail.FindQuery, keys []string) ([]trail.FoundKey, error) {
+func (s searches) findSent(ctx context.Context, q trail.FindQuery, keys []string) ([]trail.FoundKey, error) {
 	places, err := s.placesOfKeys(ctx, keys, q.FromMicros, q.ToMicros)
 	if err != nil {
 		return nil, err
@@ -140,7 +137,7 @@ func (s *Reader) findSent(ctx context.Context, q trail.FindQuery, keys []string)
 }
 
 // findTags returns the matching tags, the most frequent first.
-func (s *Reader) findTags(ctx context.Context, q trail.FindQuery) ([]trail.FoundTag, error) {
+func (s searches) findTags(ctx context.Context, q trail.FindQuery) ([]trail.FoundTag, error) {
 	var tag trail.FoundTag
 	var n int64
 	counts := map[trail.FoundTag]int64{}
@@ -168,7 +165,7 @@ func shapeOfKey(key string) (_ keyShape, ok bool) {
 }
 
 // guessKeys builds candidate keys by inserting the search number into the patterns of recent keys.
-func (s *Reader) guessKeys(ctx context.Context, q trail.FindQuery) ([]string, error) {
+func (s searches) guessKeys(ctx context.Context, q trail.FindQuery) ([]string, error) {
 	var topic string
 	var keys []string
 	read, counts := map[string]int{}, map[keyShape]int{}

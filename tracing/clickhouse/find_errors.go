@@ -33,7 +33,7 @@ var (
 )
 
 // searchedErrorText returns the part of the errors in a scan that the user may search. A match alone would reveal a masked text.
-func (s *Reader) searchedErrorText(ctx context.Context, failures scan) (expr.Text, error) {
+func (s searches) searchedErrorText(ctx context.Context, failures scan) (expr.Text, error) {
 	if s.scope.HidesErrors == nil {
 		return wholeErrorText, nil
 	}
@@ -45,7 +45,7 @@ func (s *Reader) searchedErrorText(ctx context.Context, failures scan) (expr.Tex
 }
 
 // examplesOfErrors returns the newest message of each error, topic and group in a scan, up to maxErrorExamples.
-func (s *Reader) examplesOfErrors(ctx context.Context, failures scan) (ids []string, err error) {
+func (s searches) examplesOfErrors(ctx context.Context, failures scan) (ids []string, err error) {
 	type example struct {
 		id string
 		at int64
@@ -66,7 +66,7 @@ func (s *Reader) examplesOfErrors(ctx context.Context, failures scan) (ids []str
 }
 
 // findErrors returns the errors whose type or message contains a text, the most recent first.
-func (s *Reader) findErrors(ctx context.Context, q trail.FindQuery) ([]trail.FoundError, error) {
+func (s searches) findErrors(ctx context.Context, q trail.FindQuery) ([]trail.FoundError, error) {
 	failures := attemptRows.between(q.FromMicros, q.ToMicros, hasError)
 	searched, err := s.searchedErrorText(ctx, failures)
 	if err != nil {
@@ -77,7 +77,7 @@ func (s *Reader) findErrors(ctx context.Context, q trail.FindQuery) ([]trail.Fou
 		return nil, err
 	}
 	// Only the match with the deliveries identifies the report's group, which decides whether the user may see it.
-	examples, err := s.Attempts(ctx, ids)
+	examples, err := s.attemptsByID(ctx, ids)
 	var found []trail.FoundError
 	for _, all := range examples {
 		for i := range all {

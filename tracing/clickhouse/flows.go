@@ -45,7 +45,8 @@ func topicsByRate(oneIn map[string]uint64) map[uint64][]string {
 }
 
 // SampleKeys implements trail.Flows.
-func (s *Reader) SampleKeys(ctx context.Context, from, to int64, oneIn map[string]uint64, visit func(*trail.Message) error) error {
+func (reader *Reader) SampleKeys(ctx context.Context, from, to int64, oneIn map[string]uint64, visit func(*trail.Message) error) error {
+	s := reader.samples()
 	topics := topicsByRate(oneIn)
 	var sampled []expr.Bool
 	for _, n := range slices.Sorted(maps.Keys(topics)) {
@@ -65,7 +66,8 @@ func (s *Reader) SampleKeys(ctx context.Context, from, to int64, oneIn map[strin
 }
 
 // Handlings implements trail.Flows.
-func (s *Reader) Handlings(ctx context.Context, messages []trail.Message) (out trail.Sample, err error) {
+func (reader *Reader) Handlings(ctx context.Context, messages []trail.Message) (out trail.Sample, err error) {
+	s := reader.samples()
 	if len(messages) == 0 {
 		return out, nil
 	}
@@ -78,7 +80,8 @@ func (s *Reader) Handlings(ctx context.Context, messages []trail.Message) (out t
 }
 
 // Redeliveries implements trail.Flows.
-func (s *Reader) Redeliveries(ctx context.Context, from, to int64, topics []string, visit func(*trail.Message)) error {
+func (reader *Reader) Redeliveries(ctx context.Context, from, to int64, topics []string, visit func(*trail.Message)) error {
+	s := reader.samples()
 	var m trail.Message
 	copies := messageRows.between(from, to, col.Topic.HasPrefix(trail.RetryPrefix), col.OriginTopic.In(topics...))
 	return s.each(ctx, copies.streamed(), func() { visit(&m) }, col.ID.To(&m.ID), col.Topic.To(&m.Topic), col.PopGroup.To(&m.PopGroup))
@@ -109,7 +112,8 @@ func hasUnsharedKey(q *trail.StepScan) expr.Bool {
 }
 
 // ScanSteps implements trail.Flows.
-func (s *Reader) ScanSteps(ctx context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
+func (reader *Reader) ScanSteps(ctx context.Context, q trail.StepScan, visit func(*trail.Message) error) error {
+	s := reader.samples()
 	rows := messageRows.between(q.FromMicros, q.ToMicros, inSteps(q.Steps, q.Undelivered))
 	if q.Unless != nil {
 		rows = rows.narrowed(hasUnsharedKey(&q))

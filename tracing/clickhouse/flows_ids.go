@@ -31,7 +31,7 @@ func briefFields(m *trail.Message) []expr.Output {
 }
 
 // streamWithIDs visits the messages of a scan with some of their fields, and their IDs.
-func (s *Reader) streamWithIDs(ctx context.Context, q scan, fields func(*trail.Message) []expr.Output, visit func(*trail.Message) error) error {
+func (s samples) streamWithIDs(ctx context.Context, q scan, fields func(*trail.Message) []expr.Output, visit func(*trail.Message) error) error {
 	var m trail.Message
 	var stored storedIDs
 	d := s.newIDDecoder()
@@ -43,14 +43,15 @@ func (s *Reader) streamWithIDs(ctx context.Context, q scan, fields func(*trail.M
 }
 
 // markHiddenKeys marks the IDs of a message as incomplete if its keys are masked, because an ID that equals a key is not stored.
-func (s *Reader) markHiddenKeys(m *trail.Message) {
+func (s samples) markHiddenKeys(m *trail.Message) {
 	if m.IDs.State == businessid.Complete && slices.Contains(s.scope.HiddenKeys, m.Destination()) {
 		m.IDs.State = businessid.Hidden
 	}
 }
 
 // SampleIDs implements trail.Flows.
-func (s *Reader) SampleIDs(ctx context.Context, q trail.IDSample, visit func(*trail.Message) error) error {
+func (reader *Reader) SampleIDs(ctx context.Context, q trail.IDSample, visit func(*trail.Message) error) error {
+	s := reader.samples()
 	fields := flowFields
 	if q.Brief {
 		fields = briefFields
@@ -82,7 +83,7 @@ func (s *Reader) SampleIDs(ctx context.Context, q trail.IDSample, visit func(*tr
 
 // mayHaveForms returns the condition for q.FormsOf. The sample hash of a key without a long number covers its prefix too, so all such
 // keys match if one of the values has none.
-func (s *Reader) mayHaveForms(q *trail.IDSample) expr.Bool {
+func (s samples) mayHaveForms(q *trail.IDSample) expr.Bool {
 	ofKeys, ofIDs, anyShort := map[int64]bool{}, map[int64]bool{}, false
 	tails := map[int64]bool{}
 	tailOf := func(key string) int64 { return int64(trail.KeyHash(key[max(0, len(key)-trail.TailBytes):])) }
@@ -110,7 +111,8 @@ func (s *Reader) mayHaveForms(q *trail.IDSample) expr.Bool {
 }
 
 // ScanKeys implements trail.Flows.
-func (s *Reader) ScanKeys(ctx context.Context, from, to int64, topics []string, visit func(*trail.Message)) error {
+func (reader *Reader) ScanKeys(ctx context.Context, from, to int64, topics []string, visit func(*trail.Message)) error {
+	s := reader.samples()
 	var m trail.Message
 	return s.each(ctx, messageRows.between(from, to, col.Topic.In(topics...), hasKeys).streamed(), func() { visit(&m) },
 		col.Topic.To(&m.Topic), col.Tag.To(&m.Tag), col.Appended.Minute().To(new(int64)), col.Appended.Min(&m.AppendedMicros),
@@ -118,7 +120,8 @@ func (s *Reader) ScanKeys(ctx context.Context, from, to int64, topics []string, 
 }
 
 // StepShapes implements trail.Flows.
-func (s *Reader) StepShapes(ctx context.Context, from, to int64, topics []string, visit func(*trail.StepShape)) error {
+func (reader *Reader) StepShapes(ctx context.Context, from, to int64, topics []string, visit func(*trail.StepShape)) error {
+	s := reader.samples()
 	var row trail.StepShape
 	var shape string
 	var keyed bool

@@ -82,17 +82,17 @@ func ledgerFocus(q *trail.LedgerQuery) *focus {
 }
 
 // focusOn sets the focus of a pinned request.
-func (s *Reader) focusOn(ctx context.Context, f *focus) {
+func (s *snapshot) focusOn(ctx context.Context, f *focus) {
 	if !s.storedOnly && !s.o.Unfocused {
 		trail.Update(ctx, focusKey{}, func(*focus) *focus { return f })
 	}
 }
 
 // focused returns the stored rows that include those of a scan, or false if the server must evaluate it. They end at the view's cut,
-// and are already restricted and masked. s must be steady.
-func (s *Reader) focused(ctx context.Context, q *scan, outputs []expr.Output) (_ []*recent.Segment, ok bool, err error) {
+// and are already restricted and masked.
+func (s *snapshot) focused(ctx context.Context, v *view, q *scan, outputs []expr.Output) (_ []*recent.Segment, ok bool, err error) {
 	f := trail.Update(ctx, focusKey{}, func(f *focus) *focus { return f })
-	if f == nil || s.storedOnly || f.tooLarge.Load() || q.from >= s.fixed.cut(q.table) || !f.covers(q, outputs) {
+	if f == nil || s.storedOnly || f.tooLarge.Load() || q.from >= v.cut(q.table) || !f.covers(q, outputs) {
 		return nil, false, nil
 	}
 	type key struct {
@@ -100,7 +100,7 @@ func (s *Reader) focused(ctx context.Context, q *scan, outputs []expr.Output) (_
 		*heldTable
 		*view
 	}
-	segments, err := shared(ctx, s, key{f, q.table, s.fixed}, func() ([]*recent.Segment, error) { return s.loadFocus(ctx, f, q.table) })
+	segments, err := shared(ctx, s, key{f, q.table, v}, func() ([]*recent.Segment, error) { return s.loadFocus(ctx, v, f, q.table) })
 	if errors.Is(err, errFocusTooLarge) {
 		return nil, false, nil
 	}
@@ -127,7 +127,7 @@ func (f *focus) covers(q *scan, outputs []expr.Output) bool {
 
 var errFocusTooLarge = errors.New("the focus has too many rows")
 
-func (s *Reader) loadFocus(ctx context.Context, f *focus, t *heldTable) (segments []*recent.Segment, err error) {
+func (s *snapshot) loadFocus(ctx context.Context, v *view, f *focus, t *heldTable) (segments []*recent.Segment, err error) {
 	if f.tooLarge.Load() { // another scan found that out while this one waited
 		return nil, errFocusTooLarge
 	}
@@ -137,7 +137,7 @@ func (s *Reader) loadFocus(ctx context.Context, f *focus, t *heldTable) (segment
 			wanted = append(wanted, q.condition())
 		}
 	}
-	where, count := expr.And(expr.Or(wanted...), t.at.Before(s.fixed.cut(t))), 0
+	where, count := expr.And(expr.Or(wanted...), t.at.Before(v.cut(t))), 0
 	sql := fmt.Sprintf("SELECT %s FROM %s WHERE %s LIMIT %d", f.columns[t], tableParam(t.name), where.SQL, maxFocusRows+1)
 	err = s.run(ctx, statement{sql: sql, streams: true, ignoresHeld: true}, func(rows driver.Rows) error {
 		columns, n, err := rows.(*nativeRows).takeBlock(strings.Split(f.columns[t], ", "))
@@ -153,11 +153,15 @@ func (s *Reader) loadFocus(ctx context.Context, f *focus, t *heldTable) (segment
 	return segments, err
 }
 
-// groupedTo returns the time up to which the server groups the rows of a scan. Each later row is visited alone. s must be steady.
-func (s *Reader) groupedTo(ctx context.Context, q *scan, outputs []expr.Output) (int64, error) {
-	_, focused, err := s.focused(ctx, q, outputs)
+// groupedTo returns the time up to which the server groups the rows of a scan. Each later row is visited alone.
+func (s *snapshot) groupedTo(ctx context.Context, q *scan, outputs []expr.Output) (int64, error) {
+	v, err := s.view(ctx)
+	if err != nil {
+		return 0, err
+	}
+	_, focused, err := s.focused(ctx, v, q, outputs)
 	if focused {
 		return q.from, nil
 	}
-	return min(q.to, s.fixed.cut(q.table)), err
+	return min(q.to, v.cut(q.table)), err
 }

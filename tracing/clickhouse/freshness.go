@@ -38,7 +38,7 @@ type sharedKey struct {
 }
 
 // shared lets the queries of one result share a value; see trail.Shared.
-func shared[T any](ctx context.Context, s *Reader, name any, load func() (T, error)) (T, error) {
+func shared[T any](ctx context.Context, s *snapshot, name any, load func() (T, error)) (T, error) {
 	k := sharedKey{name: name, store: s.target(ctx), restriction: s.scope.Restriction(), hidesKeys: len(s.scope.HiddenKeys) > 0,
 		storedOnly: s.storedOnly}
 	if s.o.sharded() {
@@ -61,26 +61,9 @@ type view struct {
 	needsStore atomic.Bool
 }
 
-// view returns the view that the queries of a result share.
-func (s *Reader) view(ctx context.Context) (*view, error) {
-	if s.fixed != nil {
-		return s.fixed, nil
-	}
-	key := sharedKey{name: "view", store: s.target(ctx), storedOnly: s.storedOnly}
-	return trail.Shared(ctx, key, func() (*view, error) { return s.nextView(ctx) })
-}
-
-// steady returns a Reader whose queries all use the current view. Use it if one query narrows the next.
-func (s *Reader) steady(ctx context.Context) (*Reader, error) {
-	v, err := s.view(ctx)
-	r := *s
-	r.fixed = v
-	return &r, err
-}
-
 // nextView takes a new view for the current API request. If the new view may lack rows that the previous one had,
 // nextView keeps the previous one, because the request may already have reported its coverage.
-func (s *Reader) nextView(ctx context.Context) (*view, error) {
+func (s *snapshot) nextView(ctx context.Context) (*view, error) {
 	key := sharedKey{name: "view", store: s.target(ctx), storedOnly: s.storedOnly}
 	last := trail.Update(ctx, key, func(last *view) *view { return last })
 	// Without trail.Pin, queries cannot share a snapshot, so they read only the store. So does a request that has already
@@ -121,7 +104,7 @@ func (v *view) replaces(earlier *view) bool {
 const flushQuery = "SELECT dummy FROM system.one"
 
 // takeView gets the shippers' rows from their memory, if that is wanted and possible. Otherwise it has them written.
-func (s *Reader) takeView(ctx context.Context, fromMemory bool) (_ *view, err error) {
+func (s *snapshot) takeView(ctx context.Context, fromMemory bool) (_ *view, err error) {
 	if s.memory != nil {
 		return s.takeMemoryView(ctx), nil
 	}
@@ -221,7 +204,7 @@ const (
 // confirmAbsence runs a search, which reports whether it found nothing. The message may have been sent just before the
 // request and not be in the view. confirmAbsence therefore waits until the trail has reached the start of the request, or
 // the end of the searched range, and searches again. If the trail does not catch up, it returns the gap.
-func (s *Reader) confirmAbsence(ctx context.Context, toMicros int64, absent func() bool) []trail.Gap {
+func (s evidence) confirmAbsence(ctx context.Context, toMicros int64, absent func() bool) []trail.Gap {
 	began, _ := trail.Began(ctx)
 	needed := min(toMicros, began.UnixMicro())
 	before, err := s.view(ctx)
@@ -235,7 +218,7 @@ func (s *Reader) confirmAbsence(ctx context.Context, toMicros int64, absent func
 		if now, err := s.nextView(ctx); err != nil || now.LagMicros > toleratedLag {
 			break
 		} else if now.ShippedToMicros >= needed {
-			trail.Refresh(ctx)
+			s.renew(ctx)
 			absent()
 			return nil
 		}

@@ -105,27 +105,26 @@ func touching(t *heldTable, chosen []trail.Chosen, first, last expr.Number) expr
 }
 
 // Gather implements trail.History.
-func (s *Reader) Gather(ctx context.Context, from, to int64, chosen []trail.Chosen, visit trail.GatherVisitor) error {
-	s, err := s.steady(ctx)
+func (reader *Reader) Gather(ctx context.Context, from, to int64, chosen []trail.Chosen, visit trail.GatherVisitor) error {
+	s := reader.snapshot()
+	var m trail.Message
+	rows := messageRows.between(from, to, touching(messageRows, chosen, col.QueueOffset, col.QueueOffset))
+	err := s.read(ctx, rows.streamed(), func() error { return visit.Message(&m) }, col.Broker.To(&m.Broker), col.Topic.To(&m.Topic),
+		col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Appended.To(&m.AppendedMicros), col.Tag.To(&m.Tag),
+		col.OriginTopic.To(&m.OriginTopic), col.ID.To(&m.ID), col.Keys.To(&m.Keys))
+	if err != nil {
+		return err
+	}
 	ranges := func(t *heldTable) scan {
 		return t.between(from, to, isFirstPiece, touching(t, chosen, col.FromOffset, col.ToOffset.Minus(expr.Int(1)))).streamed()
 	}
-	if err == nil {
-		var m trail.Message
-		rows := messageRows.between(from, to, touching(messageRows, chosen, col.QueueOffset, col.QueueOffset))
-		err = s.read(ctx, rows.streamed(), func() error { return visit.Message(&m) }, col.Broker.To(&m.Broker), col.Topic.To(&m.Topic),
-			col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Appended.To(&m.AppendedMicros), col.Tag.To(&m.Tag),
-			col.OriginTopic.To(&m.OriginTopic), col.ID.To(&m.ID), col.Keys.To(&m.Keys))
+	var d trail.Delivery
+	err = s.read(ctx, ranges(deliveryRows), func() error { return visit.Delivery(&d) },
+		append(ledgerDeliveryFields(&d), col.Broker.To(&d.Broker), col.Topic.To(&d.Topic), col.Group.To(&d.Group))...)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		var d trail.Delivery
-		err = s.read(ctx, ranges(deliveryRows), func() error { return visit.Delivery(&d) },
-			append(ledgerDeliveryFields(&d), col.Broker.To(&d.Broker), col.Topic.To(&d.Topic), col.Group.To(&d.Group))...)
-	}
-	if err == nil {
-		var t trail.Settlement
-		err = s.read(ctx, ranges(settlementRows), func() error { return visit.Settlement(&t) },
-			append(ledgerSettlementFields(&t), col.Broker.To(&t.Broker), col.Topic.To(&t.Topic), col.Group.To(&t.Group))...)
-	}
-	return err
+	var t trail.Settlement
+	return s.read(ctx, ranges(settlementRows), func() error { return visit.Settlement(&t) },
+		append(ledgerSettlementFields(&t), col.Broker.To(&t.Broker), col.Topic.To(&t.Topic), col.Group.To(&t.Group))...)
 }

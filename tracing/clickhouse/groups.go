@@ -26,7 +26,7 @@ const (
 
 // groupQuery holds the state shared by the queries of one GroupWork call.
 type groupQuery struct {
-	s   *Reader
+	s   sums
 	q   trail.GroupQuery
 	end int64 // exclusive end of the range for totals; see untilNow
 	// sampleFrom is the start of the period for which individual rows are read. out.SampleMicros is later if there are too many.
@@ -35,7 +35,8 @@ type groupQuery struct {
 }
 
 // GroupWork implements trail.Groups.
-func (s *Reader) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.GroupWork, error) {
+func (reader *Reader) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.GroupWork, error) {
+	s := reader.sums()
 	q.Topics = q.Topics[:min(len(q.Topics), trail.MaxGroupTopics)]
 	if q.StepMicros = max(q.StepMicros, time.Second.Microseconds()); q.StepMicros > trail.CellMicros {
 		q.StepMicros = (q.StepMicros + trail.CellMicros - 1) / trail.CellMicros * trail.CellMicros
@@ -122,14 +123,14 @@ func (a *groupQuery) sample(ctx context.Context) error {
 	newest := func(t *heldTable) scan {
 		return t.between(a.sampleFrom, a.q.ToMicros, a.ofGroup()).first(groupSampleRows, newestFirst(t.at))
 	}
-	deliveries, err := list(ctx, a.s, newest(deliveryRows), func(d *trail.Delivery) []expr.Output {
+	deliveries, err := list(ctx, a.s.snapshot, newest(deliveryRows), func(d *trail.Delivery) []expr.Output {
 		return []expr.Output{col.Broker.To(&d.Broker), col.Topic.To(&d.Topic), col.QueueID.To(&d.QueueID), col.FromOffset.To(&d.From),
 			col.ToOffset.To(&d.To), col.Client.To(&d.Client), col.Protocol.To(&d.Protocol), col.Sent.To(&d.SentMicros), col.Messages.To(&d.Messages)}
 	})
 	if err != nil {
 		return err
 	}
-	settlements, err := list(ctx, a.s, newest(settlementRows), func(s *trail.Settlement) []expr.Output {
+	settlements, err := list(ctx, a.s.snapshot, newest(settlementRows), func(s *trail.Settlement) []expr.Output {
 		return []expr.Output{col.Broker.To(&s.Broker), col.Topic.To(&s.Topic), col.QueueID.To(&s.QueueID), col.FromOffset.To(&s.From),
 			col.ToOffset.To(&s.To), col.Outcome.To(&s.Outcome), col.Client.To(&s.Client), col.At.To(&s.AtMicros)}
 	})
@@ -146,24 +147,26 @@ func (a *groupQuery) sample(ctx context.Context) error {
 }
 
 // mayHaveReports returns a hint for the group's stored reports of processing. It checks the rollup, which is much cheaper than the steps.
-func (a *groupQuery) mayHaveReports(ctx context.Context, s *Reader) (expr.Bool, error) {
-	if a.sampleFrom >= s.fixed.cut(stepRows) {
+func (a *groupQuery) mayHaveReports(ctx context.Context) (expr.Bool, error) {
+	s := a.s
+	v, err := s.view(ctx)
+	if err != nil {
+		return expr.False, err
+	}
+	if a.sampleFrom >= v.cut(stepRows) {
 		return expr.False, nil
 	}
 	var reports uint64
 	// A restriction would hide the reports that name no topic.
-	err := s.unrestricted().queryStored(ctx, scanning(&reports), fmt.Sprintf("SELECT toUInt64(sum(count)) FROM %s WHERE %s AND minute BETWEEN %d AND %d", minutesTable,
+	err = s.unrestricted().queryStored(ctx, scanning(&reports), fmt.Sprintf("SELECT toUInt64(sum(count)) FROM %s WHERE %s AND minute BETWEEN %d AND %d", minutesTable,
 		expr.And(col.Step.Is(trail.StepProcess), col.Group.Is(a.q.Group)).SQL, max(a.sampleFrom/1e6-60, 0), min(a.q.ToMicros, expr.LastMicros)/1e6))
 	return expr.Holds(reports > 0), err
 }
 
 // reported summarizes the processing reported in client traces.
 func (a *groupQuery) reported(ctx context.Context) error {
-	s, err := a.s.steady(ctx)
-	if err != nil {
-		return err
-	}
-	hint, err := a.mayHaveReports(ctx, s)
+	s := a.s
+	hint, err := a.mayHaveReports(ctx)
 	if err != nil {
 		return err
 	}
@@ -215,7 +218,8 @@ func (a *groupQuery) holes(ctx context.Context) (err error) {
 
 // HottestKey implements trail.Groups. The server's topK uses bounded memory but overestimates when there are many keys. Its winner and that
 // of the rows in memory are therefore counted again exactly.
-func (s *Reader) HottestKey(ctx context.Context, q trail.QueueRef, from, to int64) (key string, share float64, err error) {
+func (reader *Reader) HottestKey(ctx context.Context, q trail.QueueRef, from, to int64) (key string, share float64, err error) {
+	s := reader.sums()
 	inQueue := messageRows.between(from, to, col.Topic.Is(q.Topic), col.Broker.Is(q.Broker), col.QueueID.Is(int64(q.QueueID)))
 	var keys []string
 	var messages, most int64

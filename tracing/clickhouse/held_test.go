@@ -424,13 +424,13 @@ func TestRowsInMemoryGiveTheSameAnswers(t *testing.T) {
 			if err := shipper.Write(t.Context(), nil); err != nil {
 				t.Fatal(err)
 			}
-			stored := ask(s.Read(c.scope).onlyStored())
+			stored := ask((&Reader{Store: s.Store, scope: c.scope, storedOnly: true}))
 			compareAnswers(t, "without a focus", unfocused, stored)
 			if seed < 2 {
 				compareAnswers(t, "after the write", ask(s.Read(c.scope)), stored)
 			}
 			s.o.Unfocused = false // a period is then merged differently
-			stored["period"] = answers(t, map[string]func() (any, error){"period": questions(s.Read(c.scope).onlyStored())["period"]})["period"]
+			stored["period"] = answers(t, map[string]func() (any, error){"period": questions((&Reader{Store: s.Store, scope: c.scope, storedOnly: true}))["period"]})["period"]
 			compareAnswers(t, "before the write", before, stored)
 			for name, lines := range stored {
 				if seed == 0 && len(lines) < 3 && name != "hottest key" {
@@ -563,7 +563,7 @@ func TestAFlushMakesUpForAMissingSnapshot(t *testing.T) {
 
 func TestHashesMatchTheServer(t *testing.T) {
 	s, rows := openPooled(t), 0
-	err := s.query(t.Context(), func(r driver.Rows) error {
+	err := s.snapshot().query(t.Context(), func(r driver.Rows) error {
 		var n int64
 		var text string
 		var got [5]uint64
@@ -586,7 +586,7 @@ func TestOriginPositionsMatchTheServer(t *testing.T) {
 		"0B00000100002A9FFFFFFFFFFFFFFFFF": -1, "0400": 0x400, "400": 0, "": 0, "loose": 0, "+400": 0, "订单-0400": 0,
 		"0B00000100002A9F000000000000040G": 0, "0B00000100002A9F00000000000004\xff0": 0} {
 		var got int64
-		err := s.query(t.Context(), scanning(&got), "SELECT "+originPosition.SQL+" FROM (SELECT materialize(unhex({id:String})) AS origin_id)",
+		err := s.snapshot().query(t.Context(), scanning(&got), "SELECT "+originPosition.SQL+" FROM (SELECT materialize(unhex({id:String})) AS origin_id)",
 			arg("id", fmt.Sprintf("%X", id)))
 		if err != nil || got != want || positionIn(id) != want {
 			t.Errorf("%q: the server finds %d and Go %d, want %d: %v", id, got, positionIn(id), want, err)

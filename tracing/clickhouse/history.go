@@ -12,7 +12,11 @@ import (
 )
 
 // Past implements trail.History.
-func (s *Reader) Past(ctx context.Context, from, to int64) (trail.Past, error) {
+func (reader *Reader) Past(ctx context.Context, from, to int64) (trail.Past, error) {
+	return reader.evidence().past(ctx, from, to)
+}
+
+func (s evidence) past(ctx context.Context, from, to int64) (trail.Past, error) {
 	sh, err := s.shipping(ctx, from, to, "")
 	if err != nil {
 		return trail.Past{}, err
@@ -29,7 +33,7 @@ func (s *Reader) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 		}
 		// Read up to the present: the end of a failed leader's term is known only from its successor's election, which
 		// may come after the range.
-		leaders, err := s.Leaders(ctx, e.broker, from, time.Now().UnixMicro())
+		leaders, err := s.leaderships(ctx, e.broker, from, time.Now().UnixMicro())
 		if err != nil {
 			return trail.Past{}, err
 		}
@@ -38,7 +42,7 @@ func (s *Reader) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 			electedAt = max(electedAt, leaders[0].FromMicros)
 		}
 	}
-	firstTerms, err := s.unrestricted().firstTerms(ctx, from, electedAt)
+	firstTerms, err := evidence{s.unrestricted()}.firstTerms(ctx, from, electedAt)
 	for i := 0; err == nil && i < len(brokers); i++ {
 		broker, leaders := brokers[i], past.Leaders[brokers[i]]
 		first := trail.Message{Broker: broker, AppendedMicros: from}
@@ -50,14 +54,14 @@ func (s *Reader) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 		err = s.addUnrecordedTerms(ctx, broker, leaders, &past.Coverage)
 		alone := !slices.ContainsFunc(sh.extents, func(other extent) bool { return other.node != sh.extents[0].node })
 		if err == nil && len(leaders) == 0 && alone {
-			past.Leaders[broker], err = s.unrestricted().uptimes(ctx, from)
+			past.Leaders[broker], err = evidence{s.unrestricted()}.uptimes(ctx, from)
 		}
 	}
 	return past, err
 }
 
 // firstTerms returns the lowest term in which each broker group stored a message in a time range.
-func (s *Reader) firstTerms(ctx context.Context, from, to int64) (map[string]uint64, error) {
+func (s evidence) firstTerms(ctx context.Context, from, to int64) (map[string]uint64, error) {
 	var broker string
 	var lowest uint64
 	terms := map[string]uint64{}
@@ -66,8 +70,9 @@ func (s *Reader) firstTerms(ctx context.Context, from, to int64) (map[string]uin
 }
 
 // AtOffsets implements trail.History.
-func (s *Reader) AtOffsets(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, identify bool,
+func (reader *Reader) AtOffsets(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, identify bool,
 	visit func(*trail.Message) error) error {
+	s := reader.ledgers()
 	m := trail.Message{Broker: spans[0].Broker, Topic: q.Topic}
 	outputs := []expr.Output{col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Appended.To(&m.AppendedMicros),
 		col.Tag.To(&m.Tag), col.OriginTopic.To(&m.OriginTopic)}

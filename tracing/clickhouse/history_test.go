@@ -166,13 +166,13 @@ func TestUptimesOfASingleNode(t *testing.T) {
 		m.AppendedMicros = at + 300*second
 		b.Message(&m)
 	})
-	got, err := s.uptimes(t.Context(), at-second)
+	got, err := s.searches().uptimes(t.Context(), at-second)
 	want := []trail.Leadership{{FromMicros: at, ToMicros: at + 100*second, Stopped: true},
 		{FromMicros: at + 200*second, ToMicros: at + 300*second}, {FromMicros: at + 400*second}}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v: %v", got, want, err)
 	}
-	got, err = s.uptimes(t.Context(), at+500*second)
+	got, err = s.searches().uptimes(t.Context(), at+500*second)
 	if err != nil || !slices.Equal(got, want[2:]) {
 		t.Errorf("after the last start: %+v: %v", got, err)
 	}

@@ -12,15 +12,12 @@ import (
 )
 
 // CountByField implements trail.IDLookups.
-func (s *Reader) CountByField(ctx context.Context, q trail.Query) ([]trail.FieldCount, error) {
+func (reader *Reader) CountByField(ctx context.Context, q trail.Query) ([]trail.FieldCount, error) {
+	s := reader.searches()
 	q.Field = trail.AnyField
 	hash := s.searchedHash(&q)
 	if hash == 0 {
 		return nil, nil
-	}
-	s, err := s.steady(ctx)
-	if err != nil {
-		return nil, err
 	}
 	matches, _, err := s.scanOfQuery(ctx, &q)
 	if err != nil {
@@ -53,20 +50,20 @@ func (s *Reader) CountByField(ctx context.Context, q trail.Query) ([]trail.Field
 const maxIDsAtOnce = 150_000
 
 // WithIDs implements trail.IDLookups.
-func (s *Reader) WithIDs(ctx context.Context, q trail.LedgerQuery, values []string, visit func(value, field string, m *trail.Message) error) error {
+func (reader *Reader) WithIDs(ctx context.Context, q trail.LedgerQuery, values []string, visit func(value, field string, m *trail.Message) error) error {
+	s := reader.ledgers()
 	if s.IDHasher() == nil {
 		return nil
 	}
-	s, err := s.steady(ctx)
 	for part := range slices.Chunk(values, maxIDsAtOnce) {
-		if err == nil {
-			err = s.withIDs(ctx, q, part, visit)
+		if err := s.withIDs(ctx, q, part, visit); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
-func (s *Reader) withIDs(ctx context.Context, q trail.LedgerQuery, values []string, visit func(value, field string, m *trail.Message) error) error {
+func (s ledgers) withIDs(ctx context.Context, q trail.LedgerQuery, values []string, visit func(value, field string, m *trail.Message) error) error {
 	d := s.newIDDecoder()
 	wanted := make(map[int64]string, len(values))
 	for _, value := range values {
@@ -96,7 +93,8 @@ func (s *Reader) withIDs(ctx context.Context, q trail.LedgerQuery, values []stri
 }
 
 // IDShapes implements trail.IDLookups.
-func (s *Reader) IDShapes(ctx context.Context, q trail.LedgerQuery) (all []trail.IDShape, err error) {
+func (reader *Reader) IDShapes(ctx context.Context, q trail.LedgerQuery) (all []trail.IDShape, err error) {
+	s := reader.ledgers()
 	d := s.newIDDecoder()
 	if d.hasher == nil {
 		return nil, nil

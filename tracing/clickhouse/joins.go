@@ -10,8 +10,8 @@ import (
 )
 
 // joined returns a condition whose SQL has subqueries. Only a server can evaluate those, so a store in memory calls inGo instead,
-// which reads their rows and returns the same condition. s must be steady.
-func (s *Reader) joined(sql string, inGo func() (expr.Bool, error)) (expr.Bool, error) {
+// which reads their rows and returns the same condition.
+func (s *snapshot) joined(sql string, inGo func() (expr.Bool, error)) (expr.Bool, error) {
 	if s.memory == nil {
 		return expr.OnServer(sql), nil
 	}
@@ -46,7 +46,7 @@ func (all queueOffsets) hasMessage() expr.Bool {
 }
 
 // offsetsIn returns the offsets of a scan of the deliveries or the settlements.
-func (s *Reader) offsetsIn(ctx context.Context, ranges scan) (queueOffsets, error) {
+func (s *snapshot) offsetsIn(ctx context.Context, ranges scan) (queueOffsets, error) {
 	var queue trail.QueueRef
 	var r trail.Range
 	all := queueOffsets{}

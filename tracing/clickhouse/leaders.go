@@ -18,9 +18,9 @@ const (
 var isNodeEvent = col.Kind.In("start", "stop", trail.KindLeaderChange)
 
 // nodeEvents returns the latest trail.HistoryRows starts, stops and leader changes of all nodes, oldest first.
-func (s *Reader) nodeEvents(ctx context.Context) ([]trail.Event, error) {
-	s = s.unrestricted()
-	return shared(ctx, s, "node events", func() ([]trail.Event, error) {
+func (s evidence) nodeEvents(ctx context.Context) ([]trail.Event, error) {
+	s = evidence{s.unrestricted()}
+	return shared(ctx, s.snapshot, "node events", func() ([]trail.Event, error) {
 		events, err := s.newestEvents(ctx, eventRows.where(isNodeEvent), trail.HistoryRows)
 		slices.Reverse(events)
 		return events, err
@@ -40,8 +40,12 @@ func matching[T any](rows []T, match func(*T) bool) []T {
 
 // Leaders implements trail.Leaders. The leader at the start of the range comes from the last change
 // before it.
-func (s *Reader) Leaders(ctx context.Context, broker string, from, to int64) ([]trail.Leadership, error) {
-	s = s.unrestricted()
+func (reader *Reader) Leaders(ctx context.Context, broker string, from, to int64) ([]trail.Leadership, error) {
+	return reader.evidence().leaderships(ctx, broker, from, to)
+}
+
+func (s evidence) leaderships(ctx context.Context, broker string, from, to int64) ([]trail.Leadership, error) {
+	s = evidence{s.unrestricted()}
 	events, err := s.nodeEvents(ctx)
 	if err != nil {
 		return nil, err
@@ -57,7 +61,7 @@ func (s *Reader) Leaders(ctx context.Context, broker string, from, to int64) ([]
 	}
 	changes = matching(changes, func(e *trail.Event) bool { return e.AtMicros >= since })
 	list := trail.Leaderships(broker, changes[:min(len(changes), maxLeaderChanges)], func(l *trail.Leadership, next int64) int64 {
-		at, e := shared(ctx, s, *l, func() (int64, error) { return s.lastOfTerm(ctx, l, next) })
+		at, e := shared(ctx, s.snapshot, *l, func() (int64, error) { return s.lastOfTerm(ctx, l, next) })
 		if e != nil {
 			err = e
 		}
@@ -68,7 +72,7 @@ func (s *Reader) Leaders(ctx context.Context, broker string, from, to int64) ([]
 
 // lastOfTerm returns when the last message of a term was acknowledged, or 0 if there is none. A leader that
 // crashed may not have shipped its last ack times, so the append time is used for those messages.
-func (s *Reader) lastOfTerm(ctx context.Context, l *trail.Leadership, next int64) (at int64, err error) {
+func (s evidence) lastOfTerm(ctx context.Context, l *trail.Leadership, next int64) (at int64, err error) {
 	after := max(l.FromMicros, next-lastAckWindow.Microseconds())
 	var acked, appended int64
 	err = s.each(ctx, messageRows.between(after, next+1, col.Broker.Is(l.Broker), col.Term.Is(int64(l.Term))),

@@ -29,16 +29,17 @@ func ofGroup(q trail.LedgerQuery) expr.Bool {
 func ofBroker(spans []trail.Span) expr.Bool { return col.Broker.In(spans[0].Broker, "") }
 
 // Basis implements trail.Ledger.
-func (s *Reader) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, error) {
-	s, err := s.steady(ctx)
+func (reader *Reader) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, error) {
+	s := reader.ledgers()
+	v, err := s.view(ctx)
 	if err != nil {
 		return trail.Basis{}, err
 	}
 	s.focusOn(ctx, ledgerFocus(&q))
-	b := trail.Basis{ShippedToMicros: s.fixed.ShippedToMicros}
+	b := trail.Basis{ShippedToMicros: v.ShippedToMicros}
 	err = parallel(ctx, []func(context.Context) error{
 		func(ctx context.Context) error {
-			past, err := s.Past(ctx, q.FromMicros, time.Now().UnixMicro())
+			past, err := s.past(ctx, q.FromMicros, time.Now().UnixMicro())
 			if err == nil {
 				err = s.refineJournalGaps(ctx, &past)
 			}
@@ -49,7 +50,7 @@ func (s *Reader) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, e
 		func(ctx context.Context) (err error) {
 			unread := expr.And(col.Kind.Is(trail.DeletedUnread), col.Group.Is(q.Group), col.Topic.In(append(q.RetryTopics(), q.Topic)...))
 			deletions := eventRows.since(q.FromMicros, expr.Or(expr.And(isTopicDeletion, col.Topic.Is(q.Topic)), unread))
-			b.Events, err = list(ctx, s, deletions.atMost(trail.HistoryRows, oldestFirst(col.At)), eventFields)
+			b.Events, err = list(ctx, s.snapshot, deletions.atMost(trail.HistoryRows, oldestFirst(col.At)), eventFields)
 			return err
 		},
 	})
@@ -61,7 +62,8 @@ func (s *Reader) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, e
 }
 
 // Stored implements trail.Ledger.
-func (s *Reader) Stored(ctx context.Context, q trail.LedgerQuery, step int64) ([]trail.Tally, error) {
+func (reader *Reader) Stored(ctx context.Context, q trail.LedgerQuery, step int64) ([]trail.Tally, error) {
+	s := reader.ledgers()
 	all, err := s.tallies(ctx, storedIn(q), step, math.MaxInt32)
 	slices.SortFunc(all, func(a, b trail.Tally) int {
 		return cmp.Or(trail.CompareQueues(a.QueueRef, b.QueueRef), cmp.Compare(a.From, b.From), cmp.Compare(a.FirstMicros, b.FirstMicros))
@@ -93,8 +95,8 @@ func spanBounds(spans []trail.Span) (inQueues expr.Bool, from, to string) {
 }
 
 // Cells implements trail.Ledger.
-func (s *Reader) Cells(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, step int64, visit func(*trail.Cell) error) error {
-	s, err := s.steady(ctx)
+func (reader *Reader) Cells(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, step int64, visit func(*trail.Cell) error) error {
+	s := reader.ledgers()
 	wanted := hulls(spans)
 	visitWanted := func(c *trail.Cell) error {
 		if r := wanted.at(c.QueueID, zero); spans != nil && (c.To <= r.From || c.From >= r.To) {
@@ -109,16 +111,16 @@ func (s *Reader) Cells(ctx context.Context, q trail.LedgerQuery, spans []trail.S
 			rows = rows.and(queues)
 			rows.having = "max(to_offset) > " + from + " AND min(from_offset) < " + to
 		}
-		if err == nil {
-			err = s.cells(ctx, rows, step, visitWanted)
+		if err := s.cells(ctx, rows, step, visitWanted); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
-// cells summarizes a scan of the deliveries or the settlements. s must be steady. There can be millions of cells, so it keeps only those
+// cells summarizes a scan of the deliveries or the settlements. There can be millions of cells, so it keeps only those
 // that may come in several parts: the first interval's, and those from the last stored one on.
-func (s *Reader) cells(ctx context.Context, q scan, length int64, visit func(*trail.Cell) error) error {
+func (s ledgers) cells(ctx context.Context, q scan, length int64, visit func(*trail.Cell) error) error {
 	type key struct {
 		broker, client, outcome, protocol, subscription string
 		queue                                           int32
@@ -224,7 +226,8 @@ func pieceOf(from, to, bucket int64) trail.Range {
 }
 
 // Messages implements trail.Ledger.
-func (s *Reader) Messages(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, visit func(*trail.Message)) error {
+func (reader *Reader) Messages(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, visit func(*trail.Message)) error {
+	s := reader.ledgers()
 	var m trail.Message
 	for spans := range slices.Chunk(spans, maxTerms) {
 		err := s.each(ctx, storedIn(q).and(atOffsets(spans)).streamed(), func() { visit(&m) },
@@ -237,8 +240,9 @@ func (s *Reader) Messages(ctx context.Context, q trail.LedgerQuery, spans []trai
 }
 
 // Deliveries implements trail.Ledger.
-func (s *Reader) Deliveries(ctx context.Context, q trail.LedgerQuery, spans []trail.Span,
+func (reader *Reader) Deliveries(ctx context.Context, q trail.LedgerQuery, spans []trail.Span,
 	visit func(*trail.Delivery, trail.Range) error) error {
+	s := reader.ledgers()
 	var d trail.Delivery
 	var bucket int64
 	return s.read(ctx, deliveryRows.between(q.FromMicros, q.ToMicros, ofGroup(q), inBuckets(spans)).streamed(),
@@ -253,8 +257,9 @@ func ledgerDeliveryFields(d *trail.Delivery) []expr.Output {
 }
 
 // Settlements implements trail.Ledger.
-func (s *Reader) Settlements(ctx context.Context, q trail.LedgerQuery, spans []trail.Span,
+func (reader *Reader) Settlements(ctx context.Context, q trail.LedgerQuery, spans []trail.Span,
 	visit func(*trail.Settlement, trail.Range) error) error {
+	s := reader.ledgers()
 	var t trail.Settlement
 	var bucket int64
 	return s.read(ctx, settlementRows.between(q.FromMicros, q.ToMicros, ofGroup(q), inBuckets(spans)).streamed(),
@@ -268,8 +273,9 @@ func ledgerSettlementFields(t *trail.Settlement) []expr.Output {
 }
 
 // Identify implements trail.Ledger.
-func (s *Reader) Identify(ctx context.Context, q trail.LedgerQuery, span trail.Span, offsets []int64,
+func (reader *Reader) Identify(ctx context.Context, q trail.LedgerQuery, span trail.Span, offsets []int64,
 	visit func(*trail.Message)) error {
+	s := reader.ledgers()
 	rows := storedIn(q).and(atOffsets([]trail.Span{span}))
 	if int64(len(offsets)) < span.To-span.From {
 		rows = rows.and(col.QueueOffset.In(offsets...))
@@ -286,20 +292,22 @@ const maxKeyListBytes = 3 << 20
 const maxKeysAtOnce = 500_000
 
 // WithKeys implements trail.Ledger.
-func (s *Reader) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string, visit func(string, *trail.Message) error) error {
-	s, err := s.steady(ctx)
-	for err == nil && len(keys) > 0 {
+func (reader *Reader) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string, visit func(string, *trail.Message) error) error {
+	s := reader.ledgers()
+	for len(keys) > 0 {
 		n := 0
 		for bytes := 0; n < min(len(keys), maxKeysAtOnce) && bytes < maxKeyListBytes; n++ {
 			bytes += len(keys[n]) + 1
 		}
-		err = s.withKeys(ctx, q, keys[:n], visit)
+		if err := s.withKeys(ctx, q, keys[:n], visit); err != nil {
+			return err
+		}
 		keys = keys[n:]
 	}
-	return err
+	return nil
 }
 
-func (s *Reader) withKeys(ctx context.Context, q trail.LedgerQuery, keys []string, visit func(string, *trail.Message) error) error {
+func (s ledgers) withKeys(ctx context.Context, q trail.LedgerQuery, keys []string, visit func(string, *trail.Message) error) error {
 	wanted := setOf(keys)
 	hasKey := col.Keys.Any("arrayExists(k -> k IN (SELECT arrayJoin("+expr.Array(keys)+")), $1)", func(key string) bool { return wanted[key] })
 	scans, err := s.scansOfHashes(ctx, q, hashesOf(keys, hashOfName))
@@ -319,8 +327,12 @@ func (s *Reader) withKeys(ctx context.Context, q trail.LedgerQuery, keys []strin
 }
 
 // scansOfHashes returns scans that together cover the topic's messages with one of some hashes in the index of places.
-func (s *Reader) scansOfHashes(ctx context.Context, q trail.LedgerQuery, hashes []int64) (scans []scan, err error) {
-	cut := s.fixed.cut(messageRows)
+func (s ledgers) scansOfHashes(ctx context.Context, q trail.LedgerQuery, hashes []int64) (scans []scan, err error) {
+	v, err := s.view(ctx)
+	if err != nil {
+		return nil, err
+	}
+	cut := v.cut(messageRows)
 	ofTopic := expr.Or(col.Topic.Is(q.Topic), expr.And(inHoldingTopic, col.RealTopic.Is(q.Topic)))
 	stored := messageRows.between(q.FromMicros, min(q.ToMicros, cut), ofTopic).streamed()
 	places, err := s.places(ctx, hashes, stored.from, stored.to)
@@ -344,7 +356,8 @@ func listedFields(m *trail.Message) []expr.Output {
 const maxSubscriptions = 100
 
 // Subscriptions implements trail.Ledger.
-func (s *Reader) Subscriptions(ctx context.Context, topic, group string, from, to int64) ([]string, error) {
+func (reader *Reader) Subscriptions(ctx context.Context, topic, group string, from, to int64) ([]string, error) {
+	s := reader.ledgers()
 	var subscription string
 	seen := map[string]bool{}
 	err := s.each(ctx, deliveryRows.between(from, to, col.Topic.Is(topic), col.Group.Is(group)), func() { seen[subscription] = true },

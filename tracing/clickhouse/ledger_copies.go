@@ -44,9 +44,9 @@ func copiesOf(q trail.LedgerQuery) scan {
 
 // unnamed returns the condition that matches copies whose origin ID does not identify their original. Either it is not
 // a position in the copy's own log, or it may have been inherited from a message that was forwarded to the topic.
-func (s *Reader) unnamed(ctx context.Context, q trail.LedgerQuery) (expr.Bool, error) {
+func (s ledgers) unnamed(ctx context.Context, q trail.LedgerQuery) (expr.Bool, error) {
 	type key struct{ trail.LedgerQuery }
-	return shared(ctx, s, key{q}, func() (expr.Bool, error) {
+	return shared(ctx, s.snapshot, key{q}, func() (expr.Bool, error) {
 		forwarded, err := s.withIDOf(ctx, messageRows.since(q.FromMicros, col.Topic.Is(q.Topic), col.OriginID.IsNot("")))
 		if err != nil {
 			return expr.False, err
@@ -64,7 +64,8 @@ func (s *Reader) unnamed(ctx context.Context, q trail.LedgerQuery) (expr.Bool, e
 }
 
 // CountCopies implements trail.Ledger.
-func (s *Reader) CountCopies(ctx context.Context, q trail.LedgerQuery, width int64) ([]trail.CopyCount, error) {
+func (reader *Reader) CountCopies(ctx context.Context, q trail.LedgerQuery, width int64) ([]trail.CopyCount, error) {
+	s := reader.ledgers()
 	unnamed, err := s.unnamed(ctx, q)
 	if err != nil {
 		return nil, err
@@ -84,7 +85,7 @@ func (s *Reader) CountCopies(ctx context.Context, q trail.LedgerQuery, width int
 }
 
 // looseIDs returns the condition for the rows that have the ID of a loose copy.
-func (s *Reader) looseIDs(ctx context.Context, q trail.LedgerQuery) (expr.Bool, error) {
+func (s ledgers) looseIDs(ctx context.Context, q trail.LedgerQuery) (expr.Bool, error) {
 	unnamed, err := s.unnamed(ctx, q)
 	if err != nil {
 		return expr.False, err
@@ -103,7 +104,7 @@ func copiesFrom(q trail.LedgerQuery, of *trail.Origins) scan {
 }
 
 // readLinks visits the rows of a scan, which set l. Loose copies and their originals also get their IDs.
-func (s *Reader) readLinks(ctx context.Context, q scan, loose bool, l *trail.Link, visit func(*trail.Link) error, outputs ...expr.Output) error {
+func (s ledgers) readLinks(ctx context.Context, q scan, loose bool, l *trail.Link, visit func(*trail.Link) error, outputs ...expr.Output) error {
 	var storeKey string
 	outputs = append(outputs, col.QueueID.To(&l.QueueID), col.QueueOffset.To(&l.QueueOffset), col.Appended.To(&l.AppendedMicros),
 		col.Position.To(&l.Position))
@@ -119,7 +120,8 @@ func (s *Reader) readLinks(ctx context.Context, q scan, loose bool, l *trail.Lin
 }
 
 // Derived implements trail.Ledger.
-func (s *Reader) Derived(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, visit func(*trail.Link) error) error {
+func (reader *Reader) Derived(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, visit func(*trail.Link) error) error {
+	s := reader.ledgers()
 	var l trail.Link
 	outputs := []expr.Output{col.ResentFrom.To(&l.ResentFrom), col.ResentChange.To(&l.ResentChange), col.Topic.To(&l.Topic), col.Tag.To(&l.Tag),
 		col.ReconsumeTimes.To(&l.ReconsumeTimes), originPosition.To(&l.OriginPosition)}
@@ -135,7 +137,8 @@ func (s *Reader) Derived(ctx context.Context, q trail.LedgerQuery, of *trail.Ori
 }
 
 // Originals implements trail.Ledger.
-func (s *Reader) Originals(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, visit func(*trail.Link) error) error {
+func (reader *Reader) Originals(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, visit func(*trail.Link) error) error {
+	s := reader.ledgers()
 	l := trail.Link{Topic: q.Topic}
 	if of == nil {
 		loose, err := s.looseIDs(ctx, q)
@@ -145,7 +148,7 @@ func (s *Reader) Originals(ctx context.Context, q trail.LedgerQuery, of *trail.O
 		return s.readLinks(ctx, storedIn(q).and(loose).first(0, compacted), true, &l, visit)
 	}
 	copies, origin := copiesFrom(q, of), func(position *int64) []expr.Output { return []expr.Output{originPosition.To(position)} }
-	positions, few, err := listFew(ctx, s, copies, maxJoinedNumbers, origin)
+	positions, few, err := listFew(ctx, s.snapshot, copies, maxJoinedNumbers, origin)
 	if err != nil {
 		return err
 	}

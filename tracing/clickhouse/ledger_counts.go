@@ -42,7 +42,8 @@ FROM (
 	FROM {messages:Table} WHERE $copies GROUP BY ` + originPosition.SQL + `)`
 
 // CountChains implements trail.Counter.
-func (s *Reader) CountChains(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, until int64) (c trail.Chains, err error) {
+func (reader *Reader) CountChains(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, until int64) (c trail.Chains, err error) {
+	s := reader.ledgers()
 	sql := strings.NewReplacer("$retry", expr.Quote(q.RetryTopics()[0]), "$until", expr.Micros(until), "$copies", copiesFrom(q, of).condition().SQL).Replace(chainsSQL)
 	err = s.stream(ctx, scanning(&c.Messages, &c.Dead, &c.Irregular, &c.Retries.From, &c.Retries.To, &c.Failed), sql, ledgerArgs(q)...)
 	return c, err
@@ -65,7 +66,8 @@ ASOF JOIN (
 ) AS a ON queue = a_queue AND failed >= a_first`
 
 // CountSendBacks implements trail.Counter.
-func (s *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery) (n trail.SendBacks, err error) {
+func (reader *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery) (n trail.SendBacks, err error) {
+	s := reader.ledgers()
 	sentBack := outcomeIn(fate.SentBack).SQL
 	if q.Of != nil {
 		sentBack += fmt.Sprintf(" AND from_offset IN (SELECT queue_offset FROM %s WHERE topic = {topic:String} AND %s)",
@@ -80,7 +82,8 @@ func (s *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery) (n t
 }
 
 // CountRecords implements trail.Counter.
-func (s *Reader) CountRecords(ctx context.Context, q trail.LedgerQuery, spans []trail.Span) (all []trail.RecordCount, err error) {
+func (reader *Reader) CountRecords(ctx context.Context, q trail.LedgerQuery, spans []trail.Span) (all []trail.RecordCount, err error) {
+	s := reader.ledgers()
 	queues, from, to := spanBounds(spans)
 	count := func(table *heldTable, outcome, filtering string) string {
 		return fmt.Sprintf("WITH %s AS first, %s AS next, greatest(from_offset, first) AS lo, least(to_offset, next) AS hi"+
@@ -97,7 +100,8 @@ func (s *Reader) CountRecords(ctx context.Context, q trail.LedgerQuery, spans []
 }
 
 // CountTags implements trail.Counter.
-func (s *Reader) CountTags(ctx context.Context, q trail.LedgerQuery, broker string) (map[string]int64, error) {
+func (reader *Reader) CountTags(ctx context.Context, q trail.LedgerQuery, broker string) (map[string]int64, error) {
+	s := reader.ledgers()
 	var tag string
 	var n int64
 	all := map[string]int64{}
@@ -135,7 +139,8 @@ type original struct {
 }
 
 // CountFailed implements trail.Counter. It reads the topic's own rows only if some copies are loose; see trail.Origins.
-func (s *Reader) CountFailed(ctx context.Context, q trail.LedgerQuery, bounds []int64) ([]trail.FailedCount, error) {
+func (reader *Reader) CountFailed(ctx context.Context, q trail.LedgerQuery, bounds []int64) ([]trail.FailedCount, error) {
+	s := reader.ledgers()
 	unnamed, err := s.unnamed(ctx, q)
 	if err != nil {
 		return nil, err
@@ -164,7 +169,7 @@ func (s *Reader) CountFailed(ctx context.Context, q trail.LedgerQuery, bounds []
 }
 
 // failuresByID finds the original of each of the group's copies by its message ID.
-func (s *Reader) failuresByID(ctx context.Context, q trail.LedgerQuery) (*fold[original, failure], error) {
+func (s ledgers) failuresByID(ctx context.Context, q trail.LedgerQuery) (*fold[original, failure], error) {
 	var id string
 	var f failure
 	var byID fold[string, failure]
@@ -187,9 +192,10 @@ func (s *Reader) failuresByID(ctx context.Context, q trail.LedgerQuery) (*fold[o
 }
 
 // Moves implements trail.Counter.
-func (s *Reader) Moves(ctx context.Context, q trail.LedgerQuery) ([]trail.Settlement, error) {
+func (reader *Reader) Moves(ctx context.Context, q trail.LedgerQuery) ([]trail.Settlement, error) {
+	s := reader.ledgers()
 	moves := settlementRows.between(q.FromMicros, q.ToMicros, outcomeIn(fate.Reset, fate.Began, fate.Rewound), ofGroup(q), isFirstPiece)
-	return list(ctx, s, moves.atMost(trail.HistoryRows, ascending(col.Position)).streamed(), func(t *trail.Settlement) []expr.Output {
+	return list(ctx, s.snapshot, moves.atMost(trail.HistoryRows, ascending(col.Position)).streamed(), func(t *trail.Settlement) []expr.Output {
 		return []expr.Output{col.Broker.To(&t.Broker), col.QueueID.To(&t.QueueID), col.FromOffset.To(&t.From), col.ToOffset.To(&t.To)}
 	})
 }

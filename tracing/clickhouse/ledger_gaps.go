@@ -11,7 +11,7 @@ import (
 
 // refineJournalGaps decides which leaders' journals are really incomplete, by the records of the nodes' starts. A
 // journal survives the death of its process, though not that of its machine, and is shipped in order.
-func (s *Reader) refineJournalGaps(ctx context.Context, past *trail.Past) error {
+func (s evidence) refineJournalGaps(ctx context.Context, past *trail.Past) error {
 	earliest := past.Coverage.FromMicros
 	for _, leaders := range past.Leaders {
 		if len(leaders) > 0 {
@@ -38,7 +38,7 @@ func (s *Reader) refineJournalGaps(ctx context.Context, past *trail.Past) error 
 }
 
 // startsAndElections returns the nodes' starts and leader changes since a time. It adds a gap to c if there are too many.
-func (s *Reader) startsAndElections(ctx context.Context, from int64, c *trail.Coverage) ([]trail.Event, error) {
+func (s evidence) startsAndElections(ctx context.Context, from int64, c *trail.Coverage) ([]trail.Event, error) {
 	events, err := s.nodeEvents(ctx)
 	if len(events) == trail.HistoryRows && events[0].AtMicros >= from {
 		c.Add(trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal, ToMicros: events[0].AtMicros})
@@ -47,7 +47,7 @@ func (s *Reader) startsAndElections(ctx context.Context, from int64, c *trail.Co
 }
 
 // addUnrecordedTerms adds the gaps of unrecordedTerms to c. There are none unless a term is missing between two leaders.
-func (s *Reader) addUnrecordedTerms(ctx context.Context, broker string, leaders []trail.Leadership, c *trail.Coverage) error {
+func (s evidence) addUnrecordedTerms(ctx context.Context, broker string, leaders []trail.Leadership, c *trail.Coverage) error {
 	if n := len(leaders); n < 2 || leaders[n-1].Term-leaders[0].Term < uint64(n) {
 		return nil
 	}

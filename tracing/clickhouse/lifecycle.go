@@ -21,9 +21,10 @@ const (
 )
 
 // Lifecycle implements trail.Reader.
-func (s *Reader) Lifecycle(ctx context.Context, id string) (l trail.Lifecycle, _ error) {
+func (reader *Reader) Lifecycle(ctx context.Context, id string) (l trail.Lifecycle, _ error) {
+	s := reader.lifecycles()
 	unshipped := s.confirmAbsence(ctx, math.MaxInt64, func() bool {
-		l = s.lifecycles(ctx, []string{id}, nil, true)[0]
+		l = s.ofIDs(ctx, []string{id}, nil, true)[0]
 		return l.Answer == trail.Nothing || l.Answer == trail.NotRecorded
 	})
 	l.Coverage.Add(unshipped...)
@@ -34,8 +35,8 @@ func (s *Reader) Lifecycle(ctx context.Context, id string) (l trail.Lifecycle, _
 }
 
 // Lifecycles implements trail.Reader.
-func (s *Reader) Lifecycles(ctx context.Context, ids []string, found ...trail.Message) []trail.Lifecycle {
-	return s.lifecycles(ctx, ids, found, false)
+func (reader *Reader) Lifecycles(ctx context.Context, ids []string, found ...trail.Message) []trail.Lifecycle {
+	return reader.lifecycles().ofIDs(ctx, ids, found, false)
 }
 
 // A lookup collects the lifecycle of one message.
@@ -48,16 +49,16 @@ type lookup struct {
 	gaps []trail.Gap // for rows that were not read
 }
 
-func (s *Reader) lifecycles(ctx context.Context, ids []string, found []trail.Message, withClock bool) (all []trail.Lifecycle) {
+func (s lifecycles) ofIDs(ctx context.Context, ids []string, found []trail.Message, withClock bool) (all []trail.Lifecycle) {
 	withPartial(ctx, func(ctx context.Context) { all = s.tryLifecycles(ctx, ids, found, withClock) })
 	return all
 }
 
-func (s *Reader) tryLifecycles(ctx context.Context, ids []string, found []trail.Message, withClock bool) (all []trail.Lifecycle) {
-	s, err := s.steady(ctx)
+func (s lifecycles) tryLifecycles(ctx context.Context, ids []string, found []trail.Message, withClock bool) (all []trail.Lifecycle) {
+	v, err := s.view(ctx)
 	var shippedTo int64
 	if err == nil {
-		shippedTo = s.fixed.ShippedToMicros
+		shippedTo = v.ShippedToMicros
 	}
 	var lookups []*lookup
 	for _, id := range ids {
@@ -99,7 +100,7 @@ func (s *Reader) tryLifecycles(ctx context.Context, ids []string, found []trail.
 }
 
 // readLifecycles finds the messages' copies by ID, and then the rows that cover their offsets.
-func (s *Reader) readLifecycles(ctx context.Context, lookups []*lookup, withClock bool) error {
+func (s lifecycles) readLifecycles(ctx context.Context, lookups []*lookup, withClock bool) error {
 	if err := s.readCopies(ctx, withoutCopies(lookups)); err != nil {
 		return err
 	}

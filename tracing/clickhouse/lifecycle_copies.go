@@ -31,7 +31,7 @@ func allCopies(id string, withKey []trail.Message) []trail.Message {
 }
 
 // readCopies finds the stored copies of each message, oldest first, by its ID or its offset message ID.
-func (s *Reader) readCopies(ctx context.Context, lookups []*lookup) error {
+func (s lifecycles) readCopies(ctx context.Context, lookups []*lookup) error {
 	if err := s.readCopiesByID(ctx, lookups, true); err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (s *Reader) readCopies(ctx context.Context, lookups []*lookup) error {
 
 // readCopiesByID looks IDs up in the index. With sinceBirth, it first searches only from the timestamp that an ID contains.
 // If that does not find the original copy, the producer's clock may be wrong, so it searches everything.
-func (s *Reader) readCopiesByID(ctx context.Context, lookups []*lookup, sinceBirth bool) error {
+func (s lifecycles) readCopiesByID(ctx context.Context, lookups []*lookup, sinceBirth bool) error {
 	if len(lookups) == 0 {
 		return nil
 	}

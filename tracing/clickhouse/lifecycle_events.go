@@ -66,7 +66,7 @@ func (c *eventScope) includes(l *lookup, e *trail.Event) bool {
 
 // readEvents finds the events that may explain each lifecycle: broker-wide events, and those of the message's own consumer
 // groups and topics. Topic deletions and deletions of unread messages are included however much later they happened.
-func (s *Reader) readEvents(ctx context.Context, lookups []*lookup) error {
+func (s lifecycles) readEvents(ctx context.Context, lookups []*lookup) error {
 	var scopes []eventScope
 	var periods []expr.Bool
 	var groups, topics, brokers []string

@@ -26,9 +26,9 @@ type batch[T any] struct {
 }
 
 // read reads the first rows of a scan. If it reaches the limit, every lifecycle gets a gap.
-func (b *batch[T]) read(ctx context.Context, s *Reader, lookups []*lookup, q scan, o order, fields func(*T) []expr.Output) (err error) {
+func (b *batch[T]) read(ctx context.Context, s lifecycles, lookups []*lookup, q scan, o order, fields func(*T) []expr.Output) (err error) {
 	limit := min(2*b.each*len(lookups), queryRows)
-	b.rows, err = list(ctx, s, q.atMost(limit, o), fields)
+	b.rows, err = list(ctx, s.snapshot, q.atMost(limit, o), fields)
 	if err != nil {
 		b.rows = nil
 	}
@@ -104,7 +104,7 @@ type rangeTable[T any] struct {
 
 // read calls add for each range that contains a copy. A range that is older than the copy belongs to an earlier topic of
 // the same name.
-func (t rangeTable[T]) read(ctx context.Context, s *Reader, lookups []*lookup, add func(*lookup, T)) error {
+func (t rangeTable[T]) read(ctx context.Context, s lifecycles, lookups []*lookup, add func(*lookup, T)) error {
 	b := batch[piece[T]]{source: t.source, each: maxRanges, at: func(p *piece[T]) int64 { return t.at(&p.row) }}
 	err := b.read(ctx, s, lookups, containing(lookups, t.table), oldestFirst(t.table.at),
 		func(p *piece[T]) []expr.Output { return append(t.fields(&p.row), col.Bucket.To(&p.bucket)) })
@@ -130,7 +130,7 @@ func (l *lookup) anyCopy(match func(*trail.Message) bool) bool {
 	return false
 }
 
-func (s *Reader) readDeliveries(ctx context.Context, lookups []*lookup) error {
+func (s lifecycles) readDeliveries(ctx context.Context, lookups []*lookup) error {
 	return rangeTable[trail.Delivery]{deliveryRows, trail.SourceJournal, deliveryFields,
 		func(d *trail.Delivery) int64 { return d.SentMicros },
 		func(d *trail.Delivery, m *trail.Message) bool {
@@ -144,7 +144,7 @@ func (s *Reader) readDeliveries(ctx context.Context, lookups []*lookup) error {
 
 func settledAt(c *trail.Settlement) int64 { return c.AtMicros }
 
-func (s *Reader) readSettlements(ctx context.Context, lookups []*lookup) error {
+func (s lifecycles) readSettlements(ctx context.Context, lookups []*lookup) error {
 	return rangeTable[trail.Settlement]{settlementRows, trail.SourceLog, settlementFields, settledAt,
 		func(c *trail.Settlement, m *trail.Message) bool {
 			return m.In(c.Broker, c.Topic, c.QueueID, c.From, c.To)
@@ -176,7 +176,7 @@ func (l *lookup) redelivered(m *trail.Message) (from, to int64) {
 
 // readRewinds finds the resets and rewinds that can explain why a copy was delivered to a group again. Unlike other
 // settlements, these do not contain the copy's offset.
-func (s *Reader) readRewinds(ctx context.Context, lookups []*lookup) error {
+func (s lifecycles) readRewinds(ctx context.Context, lookups []*lookup) error {
 	var times periods
 	var topics []string
 	var queues []int64
@@ -222,7 +222,7 @@ func (l *lookup) hiddenPlaces() (ids []string) {
 }
 
 // readSteps finds the steps of each message and of its hidden copies, and its deduplication events.
-func (s *Reader) readSteps(ctx context.Context, lookups []*lookup) error {
+func (s lifecycles) readSteps(ctx context.Context, lookups []*lookup) error {
 	if len(lookups) == 0 {
 		return nil
 	}

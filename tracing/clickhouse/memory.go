@@ -51,7 +51,7 @@ type memory struct {
 
 	mu      sync.Mutex
 	rows    *recent.Archive
-	shipped fold[shippedKey, trail.Shipped] // ship_log, grouped as in Reader.summary
+	shipped fold[shippedKey, trail.Shipped] // ship_log, grouped as in evidence.summary
 }
 
 // A shippedKey is the Go form of extentKey.
@@ -95,7 +95,7 @@ func (m *memory) record(blocks []trail.Shipped) {
 
 // A memorySnapshot describes the gaps and the extent of a view of a store in memory.
 type memorySnapshot struct {
-	shipped []trail.Shipped // as Reader.summary returns it
+	shipped []trail.Shipped // as evidence.summary returns it
 	dropped recent.Dropped
 }
 
@@ -104,7 +104,7 @@ func (m *memory) view() *view {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := time.Now()
-	m.rows.Expire(now.Add(-m.keepFor - time.Minute).UnixMicro()) // as in Reader.coverage
+	m.rows.Expire(now.Add(-m.keepFor - time.Minute).UnixMicro()) // as in evidence.coverage
 	segments, dropped := m.rows.Snapshot()
 	shipped := slices.Clone(m.shipped.values)
 	if dropped.Rows > 0 {

@@ -51,18 +51,18 @@ func (sum *minuteSum) add(more *minuteSum) {
 }
 
 // minutes runs a query. It reads the rollup up to the minute of the oldest unwritten row, and adds up the later rows itself.
-func (s *Reader) minutes(ctx context.Context, q minuteQuery) (*fold[minuteKey, minuteSum], error) {
+func (s index) minutes(ctx context.Context, q minuteQuery) (*fold[minuteKey, minuteSum], error) {
 	sums := &fold[minuteKey, minuteSum]{}
-	s, err := s.steady(ctx)
+	v, err := s.view(ctx)
 	if err != nil {
 		return sums, err
 	}
 	q.from, q.to = roundUp(max(q.from, 0), minuteMicros), roundUp(min(q.to, expr.LastMicros), minuteMicros)
 	sources, cut := q.sources(), q.to
 	for _, source := range sources {
-		cut = min(cut, s.fixed.storedUntil(source.rows.table)/minuteMicros*minuteMicros)
+		cut = min(cut, v.storedUntil(source.rows.table)/minuteMicros*minuteMicros)
 	}
-	if inMemory := q.step != "" && q.from >= s.fixed.cut(sources[0].rows.table); inMemory { // counting there is cheaper than a query
+	if inMemory := q.step != "" && q.from >= v.cut(sources[0].rows.table); inMemory { // counting there is cheaper than a query
 		cut = q.from
 	}
 	if q.splitsMinutes() {
@@ -106,7 +106,7 @@ func (q *minuteQuery) keys(key *minuteKey, interval expr.Number, topic, group, s
 	return append(all, step.To(&key.step))
 }
 
-func (s *Reader) readRollup(ctx context.Context, q *minuteQuery, to int64, sums *fold[minuteKey, minuteSum]) error {
+func (s index) readRollup(ctx context.Context, q *minuteQuery, to int64, sums *fold[minuteKey, minuteSum]) error {
 	var key minuteKey
 	var sum minuteSum
 	var keys []string
@@ -166,7 +166,7 @@ func (q *minuteQuery) sources() []minuteSource {
 	return []minuteSource{source}
 }
 
-func (s *Reader) readMinuteSource(ctx context.Context, q *minuteQuery, source *minuteSource, sums *fold[minuteKey, minuteSum]) error {
+func (s index) readMinuteSource(ctx context.Context, q *minuteQuery, source *minuteSource, sums *fold[minuteKey, minuteSum]) error {
 	rows := source.rows.and(q.where(col.Topic, source.group, source.step)).streamed()
 	if r := s.scope.Restriction(); r != nil { // the rollup has a rule of its own
 		rows = rows.and(visibleMinutes(r, col.Topic, source.group, source.step))
@@ -200,7 +200,7 @@ func bucketOfDuration(micros int64) int64 {
 }
 
 // storedBy counts stored messages in intervals of a length, for the minutes that overlap a time range. The result is in order.
-func (s *Reader) storedBy(ctx context.Context, topics []string, from, to, length int64) ([]trail.Bucket, error) {
+func (s index) storedBy(ctx context.Context, topics []string, from, to, length int64) ([]trail.Bucket, error) {
 	sums, err := s.minutes(ctx, minuteQuery{from: from / minuteMicros * minuteMicros, to: to + 1, length: length, step: trail.StepStore,
 		where: func(topic, _, _ expr.Text) expr.Bool { return topic.In(topics...) }})
 	counts := []trail.Bucket{}

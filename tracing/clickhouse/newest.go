@@ -14,7 +14,7 @@ const ofNode = "broker IN ({broker:String}, '') AND (node = {node:String} OR {no
 
 // newestBlock returns the end of the newest complete block of a source.
 func (s *Store) newestBlock(ctx context.Context, node, broker, source string) (n trail.Newest, err error) {
-	err = s.all().stream(ctx, func(rows driver.Rows) error { return rows.Scan(&n.Position, &n.Micros) },
+	err = s.own().stream(ctx, func(rows driver.Rows) error { return rows.Scan(&n.Position, &n.Micros) },
 		fmt.Sprintf("SELECT to_position, %s FROM %s WHERE %s AND source = {source:String} AND not_recorded = 0"+
 			" AND to_position > 0 ORDER BY to_time DESC, to_position DESC LIMIT 1", micros("to_time"), shipLogTable, ofNode),
 		arg("node", node), arg("broker", broker), arg("source", source))
@@ -36,7 +36,7 @@ func (s *Store) NewestOfLog(ctx context.Context, broker string, sinceMicros int6
 		return fmt.Sprintf("SELECT position + 1 AS next, %s AS micros FROM %s WHERE broker = {broker:String} AND"+
 			" position >= {after:Int64} AND %s >= %s", micros(at), tableParam(table), at, microsParam("since"))
 	}
-	err = s.all().stream(ctx, func(rows driver.Rows) error { return rows.Scan(&n.RowPosition, &n.RowMicros) },
+	err = s.own().stream(ctx, func(rows driver.Rows) error { return rows.Scan(&n.RowPosition, &n.RowMicros) },
 		fmt.Sprintf("SELECT max(next), max(micros) FROM (%s UNION ALL %s UNION ALL %s)", rowsOf("messages", "appended"),
 			rowsOf("settlements", "at"), rowsOf("steps", "recorded")),
 		arg("broker", broker), arg("after", after), arg("since", max(sinceMicros, n.Micros)))
@@ -50,7 +50,7 @@ func (s *Store) NewestOfJournal(ctx context.Context, node, broker string) (trail
 	if err != nil {
 		return n, err
 	}
-	err = s.all().stream(ctx, func(rows driver.Rows) error { return rows.Scan(&n.RowMicros) },
+	err = s.own().stream(ctx, func(rows driver.Rows) error { return rows.Scan(&n.RowMicros) },
 		fmt.Sprintf("SELECT %s FROM %s WHERE %s AND sent > %s", micros("max(sent)"), deliveriesTable, ofNode,
 			microsParam("since")), arg("node", node), arg("broker", broker), arg("since", n.Micros))
 	return n, err

@@ -89,7 +89,7 @@ type spanRow struct {
 
 func spansOf(t testing.TB, s *Reader, traceID string) []spanRow {
 	t.Helper()
-	all, err := collect(context.Background(), s, func(r driver.Rows) (p spanRow, err error) {
+	all, err := collect(context.Background(), s.snapshot(), func(r driver.Rows) (p spanRow, err error) {
 		err = r.Scan(&p.ID, &p.Parent, &p.Name, &p.Kind, &p.Status, &p.Duration, &p.At, &p.Attributes)
 		return p, err
 	}, fmt.Sprintf("SELECT SpanId, ParentSpanId, SpanName, SpanKind, StatusCode, Duration, Timestamp, SpanAttributes FROM %s.otel_traces WHERE TraceId = {id:String} ORDER BY Timestamp, SpanName, SpanId", s.o.Database), arg("id", traceID))
@@ -102,7 +102,7 @@ func spansOf(t testing.TB, s *Reader, traceID string) []spanRow {
 func TestViewMatchesExporterSchema(t *testing.T) {
 	s := openPooled(t)
 	ready(t, s)
-	got, err := collect(context.Background(), s, func(r driver.Rows) (string, error) {
+	got, err := collect(context.Background(), s.snapshot(), func(r driver.Rows) (string, error) {
 		var name, typ string
 		err := r.Scan(&name, &typ)
 		return name + " " + typ, err
@@ -232,7 +232,7 @@ func TestDeliverSpansAgreeWithFates(t *testing.T) {
 			}
 		}
 	})
-	got, err := collect(t.Context(), s, func(r driver.Rows) (span string, err error) {
+	got, err := collect(t.Context(), s.snapshot(), func(r driver.Rows) (span string, err error) {
 		err = r.Scan(&span)
 		return span, err
 	},

@@ -17,7 +17,7 @@ import (
 
 // A period reads the totals of one call of Reader.Period.
 type period struct {
-	s           *Reader
+	s           histories
 	q           trail.HistoryQuery
 	visit       trail.PeriodVisitor
 	rows        int64            // visited
@@ -26,9 +26,9 @@ type period struct {
 }
 
 // Period implements trail.History.
-func (s *Reader) Period(ctx context.Context, q trail.HistoryQuery, visit trail.PeriodVisitor) (rows int64, err error) {
-	p := &period{q: q, visit: visit}
-	p.s, err = s.steady(ctx)
+func (reader *Reader) Period(ctx context.Context, q trail.HistoryQuery, visit trail.PeriodVisitor) (rows int64, err error) {
+	s := reader.histories()
+	p := &period{s: s, q: q, visit: visit}
 	for _, read := range []func(context.Context) error{p.events, p.tallies, p.deliveries, p.settlements} {
 		if err == nil {
 			err = read(ctx)
@@ -271,7 +271,7 @@ func (r *deliveryRow) fields() []expr.Output {
 func (p *period) eachDelivery(ctx context.Context, q scan, few bool, visit func(*deliveryRow)) error {
 	byTime := ascending(col.Sent.Raw(), col.FromOffset)
 	if few {
-		rows, complete, err := listUnsorted(ctx, p.s, q.first(2*fewDeliveries, byTime), (*deliveryRow).fields)
+		rows, complete, err := listUnsorted(ctx, p.s.snapshot, q.first(2*fewDeliveries, byTime), (*deliveryRow).fields)
 		for i := range rows {
 			visit(&rows[i])
 		}

@@ -60,7 +60,7 @@ func hashOfID(id string) int64 {
 }
 
 // placesOfID returns a hint for the messages with one of the IDs, in any letter case.
-func (s *Reader) placesOfID(ctx context.Context, ids ...string) (expr.Bool, error) {
+func (s index) placesOfID(ctx context.Context, ids ...string) (expr.Bool, error) {
 	return s.placesHint(ctx, hashesOf(spellings(ids), hashOfID), 0, recent.Never)
 }
 
@@ -72,7 +72,7 @@ func spellings(ids []string) (all []string) {
 }
 
 // placesOfKeys returns a hint for the messages of a time range that have one of the keys.
-func (s *Reader) placesOfKeys(ctx context.Context, keys []string, from, to int64) (expr.Bool, error) {
+func (s index) placesOfKeys(ctx context.Context, keys []string, from, to int64) (expr.Bool, error) {
 	return s.placesHint(ctx, hashesOf(keys, hashOfName), from, to)
 }
 
@@ -85,9 +85,13 @@ func hashesOf(names []string, hash func(string) int64) (all []int64) {
 }
 
 // placesHint returns a condition that holds for the messages of a time range that have one of the hashes. The index lacks the unwritten
-// rows, so the condition is valid only for a scan on the same steady Reader; see scan.hint.
-func (s *Reader) placesHint(ctx context.Context, hashes []int64, from, to int64) (expr.Bool, error) {
-	cut := s.fixed.cut(messageRows)
+// rows, so the condition is valid only for a scan of the same snapshot; see scan.hint.
+func (s index) placesHint(ctx context.Context, hashes []int64, from, to int64) (expr.Bool, error) {
+	v, err := s.view(ctx)
+	if err != nil {
+		return expr.False, err
+	}
+	cut := v.cut(messageRows)
 	if from >= cut {
 		return expr.True, nil
 	}
@@ -95,7 +99,7 @@ func (s *Reader) placesHint(ctx context.Context, hashes []int64, from, to int64)
 	if now := time.Now(); from <= now.Add(time.Minute-s.o.KeepFor).UnixMicro() && to >= now.UnixMicro() {
 		from, to = 0, recent.Never
 	}
-	p, err := shared(ctx, s, fmt.Sprint("places", hashes, from, to, s.fixed.at), func() (*placeSet, error) {
+	p, err := shared(ctx, s.snapshot, fmt.Sprint("places", hashes, from, to, v.at), func() (*placeSet, error) {
 		return s.places(ctx, hashes, from, min(to, cut))
 	})
 	if err != nil {
@@ -119,7 +123,7 @@ type placeSet struct {
 }
 
 // places looks up hashes among the stored rows.
-func (s *Reader) places(ctx context.Context, hashes []int64, from, to int64) (*placeSet, error) {
+func (s index) places(ctx context.Context, hashes []int64, from, to int64) (*placeSet, error) {
 	if from >= to {
 		return &placeSet{}, nil
 	}
@@ -165,7 +169,7 @@ func (p *placeSet) condition() expr.Bool {
 
 // hints returns conditions for disjoint sets of minutes, each with about placesAtOnce places. Together they match the
 // messages in p. For the time before p.unindexed, they match every minute in which a scan has a message.
-func (s *Reader) hints(ctx context.Context, p *placeSet, q scan) (all []expr.Bool, err error) {
+func (s index) hints(ctx context.Context, p *placeSet, q scan) (all []expr.Bool, err error) {
 	sizes := map[int64]int{} // in places, by minute
 	if p.unindexed > 0 {
 		var minute, count int64

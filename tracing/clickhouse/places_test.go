@@ -106,8 +106,8 @@ func TestKeysInManyPlaces(t *testing.T) {
 		t.Fatal(err)
 	}
 	q, found := trail.LedgerQuery{Topic: "orders", FromMicros: at, ToMicros: at + 3600*second}, []string{}
-	p, err := s.places(t.Context(), hashesOf(keys, hashOfName), q.FromMicros, q.ToMicros)
-	if scans, other := s.hints(t.Context(), p, storedIn(q)); err != nil || other != nil || len(scans) < 3 {
+	p, err := s.searches().places(t.Context(), hashesOf(keys, hashOfName), q.FromMicros, q.ToMicros)
+	if scans, other := s.searches().hints(t.Context(), p, storedIn(q)); err != nil || other != nil || len(scans) < 3 {
 		t.Fatalf("got %d scans, want at least 3: %v, %v", len(scans), err, other)
 	}
 	err = s.WithKeys(t.Context(), q, keys, func(key string, _ *trail.Message) error { found = append(found, key); return nil })

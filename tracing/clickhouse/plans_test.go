@@ -28,7 +28,7 @@ func TestViewLookupUsesIndex(t *testing.T) {
 	s := openPooled(t)
 	fill(t, s, 200_000)
 	id := trail.DerivedTraceID(filledID(123_456)).String()
-	plan, err := collect(context.Background(), s,
+	plan, err := collect(context.Background(), s.snapshot(),
 		func(r driver.Rows) (line string, err error) { err = r.Scan(&line); return line, err },
 		fmt.Sprintf("EXPLAIN indexes = 1 SELECT * FROM %s.otel_traces WHERE TraceId = '%s'", s.o.Database, id))
 	if err != nil {
@@ -47,11 +47,11 @@ func TestViewLookupUsesIndex(t *testing.T) {
 func TestSearchByTraceUsesIndex(t *testing.T) {
 	s := openPooled(t)
 	fill(t, s, 200_000)
-	where, err := s.matchesQuery(t.Context(), &trail.Query{Trace: trail.DerivedTraceID(filledID(123_456)).String()})
+	where, err := s.searches().matchesQuery(t.Context(), &trail.Query{Trace: trail.DerivedTraceID(filledID(123_456)).String()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan, err := collect(context.Background(), s,
+	plan, err := collect(context.Background(), s.snapshot(),
 		func(r driver.Rows) (line string, err error) { err = r.Scan(&line); return line, err },
 		fmt.Sprintf("EXPLAIN indexes = 1 SELECT id FROM %s.messages WHERE %s", s.o.Database, where.SQL))
 	if err != nil {
@@ -76,7 +76,7 @@ func TestViewJoinOrder(t *testing.T) {
 			at/1000+701_000), "messages", "deliveries"},
 		{"by trace", "TraceId = '" + trail.DerivedTraceID(filledID(7)).String() + "'", "deliveries", "messages"},
 	} {
-		plan, err := collect(context.Background(), s,
+		plan, err := collect(context.Background(), s.snapshot(),
 			func(r driver.Rows) (line string, err error) { err = r.Scan(&line); return line, err },
 			fmt.Sprintf("EXPLAIN SELECT * FROM %s.otel_traces WHERE %s", s.o.Database, c.where))
 		if err != nil {

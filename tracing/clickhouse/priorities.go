@@ -10,7 +10,8 @@ import (
 )
 
 // TakenMeanwhile implements trail.Priorities.
-func (s *Reader) TakenMeanwhile(ctx context.Context, q trail.TakenQuery) ([]trail.TakenOfQueue, error) {
+func (reader *Reader) TakenMeanwhile(ctx context.Context, q trail.TakenQuery) ([]trail.TakenOfQueue, error) {
+	s := reader.sums()
 	var t trail.TakenOfQueue
 	taken := map[int32]int64{}
 	rows := deliveryRows.between(q.FromMicros, q.ToMicros, col.Topic.Is(q.Topic), col.Broker.Is(q.Broker), col.Group.Is(q.Group), isFirstPiece)

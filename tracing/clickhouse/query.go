@@ -30,22 +30,22 @@ func arg(name string, value any) any { return clickhouse.Named(name, value) }
 
 // query runs a query and calls f for each row. It returns an error unless the result is complete. The shippers first have to write the
 // rows that they hold, so use read unless the server must see all rows at once.
-func (s *Reader) query(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
+func (s *snapshot) query(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
 	return s.run(ctx, statement{sql: sql, args: args}, f)
 }
 
 // stream is like query for a result of any length.
-func (s *Reader) stream(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
+func (s *snapshot) stream(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
 	return s.run(ctx, statement{sql: sql, args: args, streams: true}, f)
 }
 
 // queryStored is like query, but does not flush the shippers first, so it misses their unwritten rows.
-func (s *Reader) queryStored(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
+func (s *snapshot) queryStored(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
 	return s.run(ctx, statement{sql: sql, args: args, ignoresHeld: true}, f)
 }
 
 // collect runs a query and scans all its rows. The result is never nil.
-func collect[T any](ctx context.Context, s *Reader, scan func(driver.Rows) (T, error), sql string, args ...any) ([]T, error) {
+func collect[T any](ctx context.Context, s *snapshot, scan func(driver.Rows) (T, error), sql string, args ...any) ([]T, error) {
 	all := []T{}
 	err := s.query(ctx, scanningInto(&all, scan), sql, args...)
 	return all, err
@@ -86,7 +86,7 @@ func appending[T any](all *[]T, v *T, fields ...any) func(driver.Rows) error {
 }
 
 // run makes sure that the store has the rows that a statement needs, and runs it.
-func (s *Reader) run(ctx context.Context, st statement, f func(driver.Rows) error) error {
+func (s *snapshot) run(ctx context.Context, st statement, f func(driver.Rows) error) error {
 	_, pinned := trail.Began(ctx)
 	if isForWriter(ctx) || !pinned { // an embedded engine decides whether to have rows written
 		return s.send(ctx, st, f)
@@ -102,13 +102,13 @@ func (s *Reader) run(ctx context.Context, st statement, f func(driver.Rows) erro
 }
 
 // send runs a statement on the store to which the context is routed.
-func (s *Reader) send(ctx context.Context, st statement, f func(driver.Rows) error) error {
+func (s *snapshot) send(ctx context.Context, st statement, f func(driver.Rows) error) error {
 	if s.route == nil {
 		return s.execute(ctx, st, f)
 	}
 	to, err := s.route(ctx)
 	if err == nil {
-		err = to.Read(s.scope).execute(ctx, st, f)
+		err = to.Read(s.scope).snapshot().execute(ctx, st, f)
 	}
 	if after, _ := s.route(ctx); err == nil && after != to {
 		return ErrSwitching
@@ -126,7 +126,7 @@ func (st *statement) timeout(ctx context.Context) time.Duration {
 	return streamTimeout
 }
 
-func (s *Reader) execute(ctx context.Context, st statement, f func(driver.Rows) error) error {
+func (s *snapshot) execute(ctx context.Context, st statement, f func(driver.Rows) error) error {
 	timeout := st.timeout(ctx)
 	waiting, stopWaiting := context.WithTimeout(ctx, timeout+time.Second)
 	defer stopWaiting()

@@ -17,22 +17,24 @@ const (
 )
 
 // Events implements trail.Reader. It returns the newest events first.
-func (s *Reader) Events(ctx context.Context, from, to int64, limit int, without ...string) ([]trail.Event, error) {
+func (reader *Reader) Events(ctx context.Context, from, to int64, limit int, without ...string) ([]trail.Event, error) {
+	s := reader.sums()
 	if limit <= 0 || limit > maxEvents {
 		limit = maxEvents
 	}
-	return list(ctx, s, eventRows.between(from, to, expr.Not(col.Kind.In(without...))).first(limit, newestFirst(col.At)), eventFields)
+	return list(ctx, s.snapshot, eventRows.between(from, to, expr.Not(col.Kind.In(without...))).first(limit, newestFirst(col.At)), eventFields)
 }
 
 // Rates implements trail.Reader. Without a topic or group, it sums over all of them. Otherwise it
 // returns one series per topic, group and step. A step of less than a minute reads every row in the range.
-func (s *Reader) Rates(ctx context.Context, from, to, step int64, topic, group string) ([]trail.Rate, error) {
+func (reader *Reader) Rates(ctx context.Context, from, to, step int64, topic, group string) ([]trail.Rate, error) {
+	s := reader.sums()
 	return s.rates(ctx, minuteQuery{from: from, to: to, length: cmp.Or(step, minuteMicros), byName: topic != "" || group != "",
 		where: func(t, g, _ expr.Text) expr.Bool { return expr.And(t.IsIfSet(topic), g.IsIfSet(group)) }})
 }
 
 // rates returns the first maxRateRows results of a query, in order.
-func (s *Reader) rates(ctx context.Context, q minuteQuery) ([]trail.Rate, error) {
+func (s sums) rates(ctx context.Context, q minuteQuery) ([]trail.Rate, error) {
 	q.from, q.limit = q.from/1e6*1e6, maxRateRows
 	sums, err := s.minutes(ctx, q)
 	all := make([]trail.Rate, len(sums.keys))
@@ -48,7 +50,8 @@ func (s *Reader) rates(ctx context.Context, q minuteQuery) ([]trail.Rate, error)
 }
 
 // Flow implements trail.Changes.
-func (s *Reader) Flow(ctx context.Context, q trail.FlowQuery) ([]trail.Rate, error) {
+func (reader *Reader) Flow(ctx context.Context, q trail.FlowQuery) ([]trail.Rate, error) {
+	s := reader.sums()
 	where := func(topic, group, step expr.Text) expr.Bool {
 		ofGroup := expr.Or(step.Is(trail.StepStore), group.IsIfSet(q.Group))
 		if q.Topics == nil {
@@ -63,7 +66,7 @@ func (s *Reader) Flow(ctx context.Context, q trail.FlowQuery) ([]trail.Rate, err
 }
 
 // flowFromRows counts individual rows, for steps that are too short for the rollup.
-func (s *Reader) flowFromRows(ctx context.Context, q *trail.FlowQuery, where func(topic, group, step expr.Text) expr.Bool) (all []trail.Rate, _ error) {
+func (s sums) flowFromRows(ctx context.Context, q *trail.FlowQuery, where func(topic, group, step expr.Text) expr.Bool) (all []trail.Rate, _ error) {
 	type flow struct {
 		count     uint64
 		durations durationSample

@@ -15,11 +15,11 @@ import (
 
 // read sets the outputs' variables for each row of a scan, and calls visit. It takes the older rows from the store, and the newer
 // ones from the shippers' memory. If only the server can evaluate the scan, it has the shippers write their rows instead.
-func (s *Reader) read(ctx context.Context, q scan, visit func() error, outputs ...expr.Output) error {
+func (s *snapshot) read(ctx context.Context, q scan, visit func() error, outputs ...expr.Output) error {
 	if q.where.IsFalse() || q.from >= q.to {
 		return nil
 	}
-	s, err := s.steady(ctx)
+	v, err := s.view(ctx)
 	if err != nil {
 		return err
 	}
@@ -28,8 +28,8 @@ func (s *Reader) read(ctx context.Context, q scan, visit func() error, outputs .
 	}
 	r := &reading{scan: q, visit: visit}
 	r.outputs = slices.DeleteFunc(slices.Concat(outputs, q.order.outputs(&r.rank)), func(o expr.Output) bool { return o.SQL == "" })
-	inGo, cut, stored := inGo(q.where, r.outputs), s.fixed.cut(q.table), q
-	loaded, focused, err := s.focused(ctx, &q, r.outputs)
+	inGo, cut, stored := inGo(q.where, r.outputs), v.cut(q.table), q
+	loaded, focused, err := s.focused(ctx, v, &q, r.outputs)
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (s *Reader) read(ctx context.Context, q scan, visit func() error, outputs .
 	}
 	if cut < q.to && inGo {
 		stored.to = cut
-		held = append(held, r.heldRows(s.fixed.recent.Segments, max(cut, q.from), s.heldScope(q.table)))
+		held = append(held, r.heldRows(v.recent.Segments, max(cut, q.from), s.heldScope(q.table)))
 	} else if cut < q.to {
 		stored.hint = expr.Or(q.hint, q.table.at.From(cut))
 	}
@@ -66,7 +66,7 @@ func inGo(where expr.Bool, outputs []expr.Output) bool {
 	return where.Eval != nil && !slices.ContainsFunc(outputs, func(o expr.Output) bool { return o.SQL != "" && o.Load == nil })
 }
 
-// asLoaded is like the result of Reader.heldScope, for rows to which the server has applied the scope.
+// asLoaded is like the result of snapshot.heldScope, for rows to which the server has applied the scope.
 func asLoaded(s *recent.Segment) (*recent.Segment, func(row int) bool) { return s, expr.True.Eval(s) }
 
 // errLimit ends a reading that has reached its scan's limit.
@@ -210,12 +210,12 @@ func (r *reading) visitCurrent() error {
 }
 
 // each is like read for a visit that cannot fail.
-func (s *Reader) each(ctx context.Context, q scan, visit func(), outputs ...expr.Output) error {
+func (s *snapshot) each(ctx context.Context, q scan, visit func(), outputs ...expr.Output) error {
 	return s.read(ctx, q, func() error { visit(); return nil }, outputs...)
 }
 
 // list returns the rows of a scan. fields returns the outputs that fill a row. The result is never nil.
-func list[T any](ctx context.Context, s *Reader, q scan, fields func(*T) []expr.Output) ([]T, error) {
+func list[T any](ctx context.Context, s *snapshot, q scan, fields func(*T) []expr.Output) ([]T, error) {
 	if q.few {
 		if all, complete, err := listUnsorted(ctx, s, q, fields); err != nil || complete {
 			return all, err
@@ -229,7 +229,7 @@ func list[T any](ctx context.Context, s *Reader, q scan, fields func(*T) []expr.
 
 // listUnsorted runs the scan without ORDER BY, and sorts the rows in Go unless they reach the limit. Planning a sort
 // takes the server longer than reading a few rows.
-func listUnsorted[T any](ctx context.Context, s *Reader, q scan, fields func(*T) []expr.Output) (all []T, complete bool, err error) {
+func listUnsorted[T any](ctx context.Context, s *snapshot, q scan, fields func(*T) []expr.Output) (all []T, complete bool, err error) {
 	type ranked struct {
 		row  T
 		rank rank
@@ -258,7 +258,7 @@ const (
 
 // listFew returns the rows of a scan in no particular order, or false if there are more than limit. A store in memory has no
 // server to which the caller could leave those, so it returns them all.
-func listFew[T any](ctx context.Context, s *Reader, q scan, limit int, fields func(*T) []expr.Output) ([]T, bool, error) {
+func listFew[T any](ctx context.Context, s *snapshot, q scan, limit int, fields func(*T) []expr.Output) ([]T, bool, error) {
 	if s.memory != nil {
 		all, err := list(ctx, s, q, fields)
 		return all, true, err
@@ -271,7 +271,7 @@ func listFew[T any](ctx context.Context, s *Reader, q scan, limit int, fields fu
 }
 
 // withIDOf returns the condition for the rows that have the ID of a row of a scan.
-func (s *Reader) withIDOf(ctx context.Context, q scan) (expr.Bool, error) {
+func (s *snapshot) withIDOf(ctx context.Context, q scan) (expr.Bool, error) {
 	id := col.ID
 	ids, few, err := listFew(ctx, s, q, maxJoined, func(v *string) []expr.Output { return []expr.Output{id.To(v)} })
 	if few {

@@ -49,7 +49,7 @@ func TestServerReportsAShardAfterStatus200(t *testing.T) {
 			" FROM numbers(6000) SETTINGS max_block_size = 100, allow_custom_error_code_in_throwif = 1", codeReplicasStale), 1)
 	}))
 	rows := 0
-	err := s.stream(t.Context(), func(driver.Rows) error { rows++; return nil }, "SELECT 'replaced'")
+	err := s.snapshot().stream(t.Context(), func(driver.Rows) error { rows++; return nil }, "SELECT 'replaced'")
 	if rows == 0 || !errors.Is(err, errShardDown) {
 		t.Errorf("got %d rows and %.300v", rows, err)
 	}
@@ -65,7 +65,7 @@ func TestServerTakesLargeParameters(t *testing.T) {
 	if err := s.Record(t.Context(), "hole", []trail.Shipped{{AtMicros: at, ToMicros: at, NotRecorded: 1, Topic: topics[9]}}); err != nil {
 		t.Fatal(err)
 	}
-	if holes, err := s.lastHoles(t.Context(), 0, at, topics...); err != nil || len(holes) != 1 {
+	if holes, err := s.searches().lastHoles(t.Context(), 0, at, topics...); err != nil || len(holes) != 1 {
 		t.Errorf("got %v, %.300v", holes, err)
 	}
 	m, err := s.Search(t.Context(), trail.Query{Key: strings.Repeat("键", 50_000), FromMicros: at, ToMicros: at + 1e6})

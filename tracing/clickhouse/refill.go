@@ -29,7 +29,7 @@ func (g *Gap) Final() bool { return strings.HasPrefix(g.Token, inheritedPrefix) 
 
 // Gaps lists all gaps.
 func (s *Store) Gaps(ctx context.Context) ([]Gap, error) {
-	return collect(forWriter(ctx), s.all(), func(rows driver.Rows) (g Gap, err error) {
+	return collect(forWriter(ctx), s.own(), func(rows driver.Rows) (g Gap, err error) {
 		err = rows.Scan(append(shippedFields(&g.Shipped), &g.Token)...)
 		return g, err
 	}, fmt.Sprintf("SELECT %s, block FROM %s WHERE not_recorded > 0", shippedColumns, shipLogTable))
@@ -77,7 +77,7 @@ func (s *Store) Refill(ctx context.Context, from *Store, gaps []Gap) error {
 	if err != nil {
 		return err
 	}
-	extents, err := from.all().extents(ctx)
+	extents, err := from.all().evidence().extents(ctx)
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func commonGaps(ours, theirs []Gap) (common []trail.Shipped) {
 // that the store lost its cuts. It returns an error if the other replica's newest cut of such a log ends at or after
 // the time end.
 func (s *Store) adoptCuts(ctx context.Context, from *Store, end int64) error {
-	logs, err := collect(ctx, from.all(), func(rows driver.Rows) (c trail.Cut, err error) {
+	logs, err := collect(ctx, from.own(), func(rows driver.Rows) (c trail.Cut, err error) {
 		err = rows.Scan(&c.Broker, &c.Group)
 		return c, err
 	}, fmt.Sprintf("SELECT DISTINCT broker, log FROM %s.ship_cuts", from.o.Database))

@@ -42,7 +42,8 @@ func memoized(f func(string) string) func(string) string {
 }
 
 // Refusals implements trail.Reader.
-func (s *Reader) Refusals(ctx context.Context, from, to int64, limit int, topic, group string) ([]trail.Event, error) {
+func (reader *Reader) Refusals(ctx context.Context, from, to int64, limit int, topic, group string) ([]trail.Event, error) {
+	s := reader.sums()
 	type kind struct{ topic, group, requestCode, text string }
 	var merged fold[kind, trail.Event]
 	var e trail.Event
@@ -77,8 +78,9 @@ func common(a, b, other string) string {
 }
 
 // RefusedMessages implements trail.RefusedMessages.
-func (s *Reader) RefusedMessages(ctx context.Context, key string, from, to int64, limit int) ([]trail.Event,
+func (reader *Reader) RefusedMessages(ctx context.Context, key string, from, to int64, limit int) ([]trail.Event,
 	error) {
+	s := reader.sums()
 	hasKey := col.EventDetail.Of(trail.DetailKeys).Test("has(splitByChar(' ', $1), "+expr.Quote(key)+")",
 		func(keys string) bool { return slices.Contains(strings.Split(keys, " "), key) })
 	events, err := s.newestEvents(ctx, eventRows.between(from, to, col.Kind.Is(trail.KindRefusal), hasKey), min(limit, maxEvents))

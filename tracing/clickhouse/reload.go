@@ -17,7 +17,7 @@ const bytesPerCounted = 200
 // Reload returns all stored rows from a time on, for a recent.Buffer. It starts later than fromMicros if the rows would take more than about
 // maxBytes. The caller must be the only writer of the store.
 func (s *Store) Reload(ctx context.Context, fromMicros int64, maxBytes int) (_ recent.Block, from int64, err error) {
-	r, ctx := s.all(), forWriter(ctx)
+	r, ctx := s.own(), forWriter(ctx)
 	var minute, count int64
 	budget, full := int64(maxBytes/bytesPerCounted), false
 	err = r.stream(ctx, visiting(&count, []any{&minute, &count}, func(*int64) error {

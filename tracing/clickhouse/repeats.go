@@ -17,7 +17,7 @@ import (
 func repeatID(id string) string { return "\x02" + id }
 
 // repeatedSends counts those events for a topic. The range of IDs is a prefix of the table's key.
-func (s *Reader) repeatedSends(ctx context.Context, q trail.LedgerQuery) (r trail.RepeatedSends, err error) {
+func (s index) repeatedSends(ctx context.Context, q trail.LedgerQuery) (r trail.RepeatedSends, err error) {
 	var name string
 	var n int64
 	isRepeat := col.ID.Test(`$1 >= '\x02' AND $1 < '\x03'`, func(id string) bool { return strings.HasPrefix(id, repeatID("")) })
@@ -27,7 +27,11 @@ func (s *Reader) repeatedSends(ctx context.Context, q trail.LedgerQuery) (r trai
 }
 
 // OriginalIDs implements trail.Selector.
-func (s *Reader) OriginalIDs(ctx context.Context, ids []string) (map[string]string, error) {
+func (reader *Reader) OriginalIDs(ctx context.Context, ids []string) (map[string]string, error) {
+	return reader.index().originalIDs(ctx, ids)
+}
+
+func (s index) originalIDs(ctx context.Context, ids []string) (map[string]string, error) {
 	asked, originals := map[string]string{}, map[string]string{}
 	for _, id := range ids {
 		for _, spelling := range parse.Spellings(id) {
@@ -58,12 +62,12 @@ func (s *Reader) OriginalIDs(ctx context.Context, ids []string) (map[string]stri
 }
 
 // orOriginal runs a search. If that finds nothing for the ID of a dropped send, it searches for the original.
-func (s *Reader) orOriginal(ctx context.Context, q trail.Query, search func(context.Context, trail.Query) (trail.Matches, error)) (trail.Matches, error) {
+func (s index) orOriginal(ctx context.Context, q trail.Query, search func(context.Context, trail.Query) (trail.Matches, error)) (trail.Matches, error) {
 	m, err := search(ctx, q)
 	if err != nil || q.ID == "" || len(m.Messages) > 0 || m.Answer == trail.Failed {
 		return m, err
 	}
-	originals, _ := s.OriginalIDs(ctx, []string{q.ID}) // m is still true of stored messages
+	originals, _ := s.originalIDs(ctx, []string{q.ID}) // m is still true of stored messages
 	if q.ID = originals[q.ID]; q.ID == "" {
 		return m, nil
 	}

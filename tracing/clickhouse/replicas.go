@@ -57,14 +57,14 @@ type staleness struct {
 // staleGaps returns a gap if the ClickHouse replica that serves queries may lack rows that another one has accepted,
 // because it is behind or has lost its connection to Keeper. Later queries prefer another replica. A sharded cluster
 // needs no check, because a Distributed table avoids such replicas itself.
-func (s *Reader) staleGaps(ctx context.Context, extents []extent) ([]trail.Gap, error) {
+func (s evidence) staleGaps(ctx context.Context, extents []extent) ([]trail.Gap, error) {
 	if s.o.Cluster == "" || s.o.sharded() {
 		return nil, nil
 	}
 	var readOnly uint8
 	var delay uint64
 	u := &usage{}
-	s, ctx = s.unrestricted(), context.WithValue(ctx, usageKey{}, u)
+	s, ctx = evidence{s.unrestricted()}, context.WithValue(ctx, usageKey{}, u)
 	err := s.queryStored(ctx, func(rows driver.Rows) error { return rows.Scan(&readOnly, &delay) },
 		"SELECT toUInt8(max(is_readonly)), toUInt64(max(absolute_delay)) FROM system.replicas WHERE database = {db:String}",
 		arg("db", s.o.Database))

@@ -87,7 +87,7 @@ func restrict(from, table string, r *trail.Restriction) string {
 
 // heldScope is like source for the rows in memory. Its result returns a segment without what the scope masks, and the test for the rows
 // that the scope permits.
-func (s *Reader) heldScope(t *heldTable) func(*recent.Segment) (*recent.Segment, func(row int) bool) {
+func (s *snapshot) heldScope(t *heldTable) func(*recent.Segment) (*recent.Segment, func(row int) bool) {
 	r, visible := s.scope.Restriction(), expr.True
 	if r != nil {
 		visible = visibleRows[t.name](r)

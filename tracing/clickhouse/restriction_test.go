@@ -18,7 +18,7 @@ func TestRestriction(t *testing.T) {
 	s := openPooled(t)
 	fill(t, s, 100_000)
 	lines := func(scope trail.Scope, sql string) (string, error) {
-		all, err := collect(t.Context(), s.Read(scope), func(r driver.Rows) (line string, err error) { err = r.Scan(&line); return line, err },
+		all, err := collect(t.Context(), s.Read(scope).snapshot(), func(r driver.Rows) (line string, err error) { err = r.Scan(&line); return line, err },
 			strings.ReplaceAll(sql, "$db", s.o.Database))
 		return strings.Join(all, "\n"), err
 	}

@@ -16,7 +16,7 @@ import (
 func micros(column string) string { return expr.Time(column).Micros().SQL }
 
 // messages returns the whole rows of a scan of the messages.
-func (s *Reader) messages(ctx context.Context, q scan) ([]trail.Message, error) {
+func (s *snapshot) messages(ctx context.Context, q scan) ([]trail.Message, error) {
 	all, err := list(ctx, s, q, messageFields)
 	for i := range all {
 		s.finishMessage(&all[i])
@@ -25,7 +25,7 @@ func (s *Reader) messages(ctx context.Context, q scan) ([]trail.Message, error) 
 }
 
 // finishMessage converts the values that messageFields has read.
-func (s *Reader) finishMessage(m *trail.Message) {
+func (s *snapshot) finishMessage(m *trail.Message) {
 	m.BodySum = s.IDHasher().OpenSum(m.BodySum)
 	m.OffsetID, m.TraceIn, m.ParentIn = offsetID(m.OffsetID, m.Position), hexUnlessZero(m.TraceIn), hexUnlessZero(m.ParentIn)
 }
@@ -84,7 +84,7 @@ func eventFields(e *trail.Event) []expr.Output {
 }
 
 // newestEvents returns the newest events of a scan, newest first.
-func (s *Reader) newestEvents(ctx context.Context, q scan, limit int) ([]trail.Event, error) {
+func (s *snapshot) newestEvents(ctx context.Context, q scan, limit int) ([]trail.Event, error) {
 	if limit <= 0 {
 		return []trail.Event{}, nil
 	}

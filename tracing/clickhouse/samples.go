@@ -44,7 +44,8 @@ func finishSampled(m *trail.Message) {
 }
 
 // Sample implements trail.Samples.
-func (s *Reader) Sample(ctx context.Context, q trail.SampleQuery) (trail.Sample, error) {
+func (reader *Reader) Sample(ctx context.Context, q trail.SampleQuery) (trail.Sample, error) {
+	s := reader.samples()
 	began := time.Now()
 	u := &usage{}
 	ctx = context.WithValue(ctx, usageKey{}, u)
@@ -67,7 +68,7 @@ func (s *Reader) Sample(ctx context.Context, q trail.SampleQuery) (trail.Sample,
 	return out, nil
 }
 
-func (s *Reader) sampleStored(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
+func (s samples) sampleStored(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
 	p, err := s.plan(ctx, q)
 	out.Looked = p.info
 	if err != nil || len(p.slots) == 0 {
@@ -89,9 +90,9 @@ func (s *Reader) sampleStored(ctx context.Context, q *trail.SampleQuery, out *tr
 
 // withRanges returns the messages of a scan, and stores in out the deliveries and settlements that may include them. If the row limit
 // drops a range, its messages appear to have none.
-func (s *Reader) withRanges(ctx context.Context, q scan, fields func(*trail.Message) []expr.Output, group string, since int64,
+func (s samples) withRanges(ctx context.Context, q scan, fields func(*trail.Message) []expr.Output, group string, since int64,
 	out *trail.Sample) ([]trail.Message, error) {
-	messages, err := list(ctx, s, q.first(queryRows-1, order{}), fields)
+	messages, err := list(ctx, s.snapshot, q.first(queryRows-1, order{}), fields)
 	if err != nil {
 		return nil, err
 	}
@@ -111,17 +112,17 @@ func (s *Reader) withRanges(ctx context.Context, q scan, fields func(*trail.Mess
 }
 
 // readRanges stores in out the deliveries and the settlements of a scan, which must be ordered by time.
-func (s *Reader) readRanges(ctx context.Context, ranges func(*heldTable) scan, out *trail.Sample) error {
+func (s samples) readRanges(ctx context.Context, ranges func(*heldTable) scan, out *trail.Sample) error {
 	return parallel(ctx, []func(context.Context) error{
 		func(ctx context.Context) error {
-			all, err := list(ctx, s, ranges(deliveryRows), deliveryFields)
+			all, err := list(ctx, s.snapshot, ranges(deliveryRows), deliveryFields)
 			out.Deliveries = withoutRepeats(all, func(d *trail.Delivery) (int64, rangeID) {
 				return d.SentMicros, rangeID{d.Broker, d.Topic, d.Group, d.Client, "", d.QueueID, d.From, d.To, d.RequestedMicros}
 			})
 			return err
 		},
 		func(ctx context.Context) error {
-			all, err := list(ctx, s, ranges(settlementRows), settlementFields)
+			all, err := list(ctx, s.snapshot, ranges(settlementRows), settlementFields)
 			out.Settlements = withoutRepeats(all, func(c *trail.Settlement) (int64, rangeID) {
 				return c.AtMicros, rangeID{c.Broker, c.Topic, c.Group, c.Client, c.Outcome, c.QueueID, c.From, c.To, c.Position}
 			})

@@ -23,7 +23,7 @@ const (
 
 // sampleCopies samples retries or dead letters by a hash of their log position, and finds some of
 // their original messages.
-func (s *Reader) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
+func (s samples) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
 	kind := inDeadTopic
 	if q.Copies != trail.StateDead { // a failed first delivery produces exactly one such copy: a first retry or an immediate dead letter
 		kind = expr.And(expr.Or(inRetryTopic, inDeadTopic, expr.And(inParkingTopic, col.RealTopic.HasPrefix(trail.RetryPrefix))),
@@ -53,7 +53,7 @@ func (s *Reader) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *tr
 
 // firstCopies finds the original messages of the sampled copies. It searches by creation time, and
 // only in the minutes with the most copies, so it misses messages whose producer's clock is wrong.
-func (s *Reader) firstCopies(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
+func (s samples) firstCopies(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
 	type minute struct {
 		topic   string
 		seconds int64

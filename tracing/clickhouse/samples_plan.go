@@ -85,7 +85,7 @@ type plan struct {
 	info  trail.SampleInfo
 }
 
-func (s *Reader) plan(ctx context.Context, q *trail.SampleQuery) (*plan, error) {
+func (s samples) plan(ctx context.Context, q *trail.SampleQuery) (*plan, error) {
 	from := max(q.FromMicros, time.Now().Add(-s.o.KeepFor).UnixMicro())
 	to := max(q.ToMicros, from+1)
 	p := &plan{info: trail.SampleInfo{FromMicros: from, ToMicros: to, Share: 1}}
@@ -114,7 +114,7 @@ func (s *Reader) plan(ctx context.Context, q *trail.SampleQuery) (*plan, error) 
 
 // busiest returns the topics to sample, busiest first, up to the limit most. It records the numbers of topics in
 // p.info.
-func (s *Reader) busiest(ctx context.Context, q *trail.SampleQuery, p *plan, most int) ([]string, error) {
+func (s samples) busiest(ctx context.Context, q *trail.SampleQuery, p *plan, most int) ([]string, error) {
 	countByTopic := func(step string, where func(topic, group, step expr.Text) expr.Bool) (map[string]uint64, error) {
 		sums, err := s.minutes(ctx, minuteQuery{from: p.info.FromMicros / minuteMicros * minuteMicros, to: p.info.ToMicros + 1, step: step,
 			where: where, byName: true})

@@ -26,11 +26,11 @@ var (
 
 	heldTables = []*heldTable{messageRows, deliveryRows, settlementRows, stepRows, eventRows}
 
-	// No shipper holds the reports of applications. Read them through Reader.ofReports.
+	// No shipper holds the reports of applications. Read them through snapshot.ofReports.
 	attemptRows = &heldTable{AttemptsTable, col.Recorded}
 )
 
-// A scan selects rows of one table; see Reader.read.
+// A scan selects rows of one table; see snapshot.read.
 type scan struct {
 	table    *heldTable
 	from, to int64 // the range of the table's time column

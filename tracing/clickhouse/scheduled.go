@@ -14,11 +14,12 @@ import (
 
 // Scheduled implements trail.Schedule. The histogram covers the due times from now to that of the
 // last message returned.
-func (s *Reader) Scheduled(ctx context.Context, q trail.Query) (trail.Matches, error) {
+func (reader *Reader) Scheduled(ctx context.Context, q trail.Query) (trail.Matches, error) {
+	s := reader.searches()
 	return s.orOriginal(ctx, q, s.scheduled)
 }
 
-func (s *Reader) scheduled(ctx context.Context, q trail.Query) (trail.Matches, error) {
+func (s searches) scheduled(ctx context.Context, q trail.Query) (trail.Matches, error) {
 	began := time.Now()
 	q.State, q.Before = trail.StateScheduled, ""
 	q.FromMicros, q.ToMicros = began.Add(-s.o.KeepFor).UnixMicro(), began.UnixMicro()
@@ -46,7 +47,7 @@ func (s *Reader) scheduled(ctx context.Context, q trail.Query) (trail.Matches, e
 }
 
 // dueFirst returns one copy of each of the messages that are due first.
-func (s *Reader) dueFirst(ctx context.Context, parked scan, limit int) ([]trail.Message, error) {
+func (s searches) dueFirst(ctx context.Context, parked scan, limit int) ([]trail.Message, error) {
 	parked.storedLimit = "1 BY id"
 	// A message that was parked again can have another copy in memory.
 	all, err := s.messages(ctx, parked.first(2*limit, ascending(col.Due.Raw(), col.Position)))
@@ -65,7 +66,7 @@ func firstOfEachID(all []trail.Message) []trail.Message {
 }
 
 // markCancelled sets CancelledMicros in the parked copies that were canceled.
-func (s *Reader) markCancelled(ctx context.Context, messages []trail.Message) error {
+func (s searches) markCancelled(ctx context.Context, messages []trail.Message) error {
 	waiting, since := map[string]*trail.Message{}, int64(recent.Never)
 	for i := range messages {
 		if m := &messages[i]; m.Parked() {

@@ -25,7 +25,8 @@ const (
 var windows = []time.Duration{15 * time.Second, 2 * time.Minute, 20 * time.Minute, 4 * time.Hour}
 
 // Search implements trail.Reader.
-func (s *Reader) Search(ctx context.Context, q trail.Query) (trail.Matches, error) {
+func (reader *Reader) Search(ctx context.Context, q trail.Query) (trail.Matches, error) {
+	s := reader.searches()
 	if q.ID == "" && q.Key == "" && q.Trace == "" {
 		return s.search(ctx, q)
 	}
@@ -42,12 +43,12 @@ func (s *Reader) Search(ctx context.Context, q trail.Query) (trail.Matches, erro
 	return m, err
 }
 
-func (s *Reader) search(ctx context.Context, q trail.Query) (m trail.Matches, err error) {
+func (s searches) search(ctx context.Context, q trail.Query) (m trail.Matches, err error) {
 	withPartial(ctx, func(ctx context.Context) { m, err = s.trySearch(ctx, q) })
 	return m, err
 }
 
-func (s *Reader) trySearch(ctx context.Context, q trail.Query) (trail.Matches, error) {
+func (s searches) trySearch(ctx context.Context, q trail.Query) (trail.Matches, error) {
 	began := time.Now()
 	if q.ToMicros <= q.FromMicros {
 		return trail.Matches{}, fmt.Errorf("search: invalid time range: the end must be after the start (from %d to %d µs)", q.FromMicros, q.ToMicros)
@@ -70,12 +71,7 @@ func (s *Reader) trySearch(ctx context.Context, q trail.Query) (trail.Matches, e
 		ctx = context.WithValue(ctx, usageKey{}, u)
 	}
 	m := trail.Matches{Messages: []trail.Message{}, Histogram: []trail.Bucket{}}
-	var matches scan
-	var missing *trail.Gap
-	s, err := s.steady(ctx)
-	if err == nil {
-		matches, missing, err = s.scanOfQuery(ctx, &q)
-	}
+	matches, missing, err := s.scanOfQuery(ctx, &q)
 	if err == nil {
 		err = s.searchWindows(ctx, &q, matches.and(unseen), to, &m)
 	}
@@ -100,7 +96,7 @@ func (s *Reader) trySearch(ctx context.Context, q trail.Query) (trail.Matches, e
 }
 
 // scanOfQuery returns the scan for the messages that a query selects, apart from its group. missing is as in byReports.
-func (s *Reader) scanOfQuery(ctx context.Context, q *trail.Query) (matches scan, missing *trail.Gap, err error) {
+func (s searches) scanOfQuery(ctx context.Context, q *trail.Query) (matches scan, missing *trail.Gap, err error) {
 	where, err := s.matchesQuery(ctx, q)
 	if err != nil {
 		return matches, nil, err
@@ -118,7 +114,7 @@ func (s *Reader) scanOfQuery(ctx context.Context, q *trail.Query) (matches scan,
 }
 
 // placesOfQuery uses the index in PlacesTable to narrow a search by key or ID.
-func (s *Reader) placesOfQuery(ctx context.Context, q *trail.Query) (expr.Bool, error) {
+func (s searches) placesOfQuery(ctx context.Context, q *trail.Query) (expr.Bool, error) {
 	switch {
 	case q.Key != "":
 		return s.placesOfKeyOrID(ctx, q)
@@ -130,7 +126,7 @@ func (s *Reader) placesOfQuery(ctx context.Context, q *trail.Query) (expr.Bool, 
 }
 
 // searchWindows searches backward in time until it has q.Limit messages.
-func (s *Reader) searchWindows(ctx context.Context, q *trail.Query, matches scan, to int64, m *trail.Matches) error {
+func (s searches) searchWindows(ctx context.Context, q *trail.Query, matches scan, to int64, m *trail.Matches) error {
 	steps := windows
 	if q.ID != "" || q.Key != "" || q.Trace != "" {
 		steps, matches.few = nil, true // an index lookup is fast over any range
@@ -166,7 +162,7 @@ var searchOrder = order{by: []expr.Number{col.Appended.Raw(), col.Position}, byB
 
 // histogram counts all matches in the query's time range. It reads whole minutes from the rollup if the query filters
 // by nothing but the topic and the buckets are at least a minute wide.
-func (s *Reader) histogram(ctx context.Context, q *trail.Query, matches scan) ([]trail.Bucket, error) {
+func (s searches) histogram(ctx context.Context, q *trail.Query, matches scan) ([]trail.Bucket, error) {
 	n := int64(cmp.Or(q.Buckets, histogramBuckets))
 	width := max(1, (q.ToMicros-q.FromMicros+n-1)/n)
 	rolled := width >= minuteMicros &&
@@ -217,7 +213,7 @@ func (s *Reader) histogram(ctx context.Context, q *trail.Query, matches scan) ([
 }
 
 // setAnswer sets the answer and the coverage of a search.
-func (s *Reader) setAnswer(ctx context.Context, q *trail.Query, m *trail.Matches, err error) {
+func (s searches) setAnswer(ctx context.Context, q *trail.Query, m *trail.Matches, err error) {
 	if err != nil {
 		*m = trail.FailedMatches(reason(err))
 		return

@@ -30,11 +30,8 @@ func selectableCopies(sel *trail.Selection) expr.Bool {
 }
 
 // Select implements trail.Selector.
-func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.Message) ([]trail.Message, error) {
-	s, err := s.steady(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (reader *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.Message) ([]trail.Message, error) {
+	s := reader.searches()
 	q := sel.Query
 	q.Topic = ""
 	copies := messageRows.where(selectableCopies(sel))
@@ -59,11 +56,11 @@ func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.
 }
 
 // pageOfCopies returns up to trail.HistoryRows copies of a scan that follow one, or the first ones if that is nil.
-func (s *Reader) pageOfCopies(ctx context.Context, copies scan, after *trail.Message) ([]trail.Message, error) {
+func (s searches) pageOfCopies(ctx context.Context, copies scan, after *trail.Message) ([]trail.Message, error) {
 	if after != nil {
 		copies = copies.and(cursor{after.AppendedMicros, after.Position, after.Broker}.newer())
 	}
-	all, err := list(ctx, s, copies.first(trail.HistoryRows, order{by: copyOrder.by, byBroker: true}), func(m *trail.Message) []expr.Output {
+	all, err := list(ctx, s.snapshot, copies.first(trail.HistoryRows, order{by: copyOrder.by, byBroker: true}), func(m *trail.Message) []expr.Output {
 		return []expr.Output{col.ID.To(&m.ID), col.StoreKey.To(&m.OffsetID), col.OriginID.To(&m.OriginID), col.Broker.To(&m.Broker),
 			col.Topic.To(&m.Topic), col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position),
 			col.Appended.To(&m.AppendedMicros), col.OriginTopic.To(&m.OriginTopic), col.PopGroup.To(&m.PopGroup), col.Keys.To(&m.Keys), col.Tag.To(&m.Tag)}
@@ -75,7 +72,7 @@ func (s *Reader) pageOfCopies(ctx context.Context, copies scan, after *trail.Mes
 }
 
 // withSelectedReports is byReports for a selection, which must not be incomplete.
-func (s *Reader) withSelectedReports(ctx context.Context, sel *trail.Selection) (expr.Bool, error) {
+func (s searches) withSelectedReports(ctx context.Context, sel *trail.Selection) (expr.Bool, error) {
 	from, to := sel.Query.FromMicros, time.Now().Add(time.Minute).UnixMicro()
 	if sel.Acknowledged { // a commit can follow long after the report
 		from, to = from-time.Hour.Microseconds(), sel.Query.ToMicros+reportDelay.Microseconds()
@@ -100,7 +97,8 @@ func outcomeIn(kinds ...fate.Kind) expr.Bool {
 }
 
 // Acknowledgers implements trail.Selector.
-func (s *Reader) Acknowledgers(ctx context.Context, group string, topics []string, from, to int64) ([]trail.Acknowledger, error) {
+func (reader *Reader) Acknowledgers(ctx context.Context, group string, topics []string, from, to int64) ([]trail.Acknowledger, error) {
+	s := reader.searches()
 	var a trail.Acknowledger
 	var byClient fold[string, trail.Acknowledger]
 	acks := settlementRows.between(from, to, rangesOfGroup(group, topics), outcomeIn(fate.Acknowledged))

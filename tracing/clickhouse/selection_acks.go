@@ -18,7 +18,7 @@ import (
 const maxOpenRange = 1_000_000
 
 // selectAcknowledged is like pageOfCopies for the copies that the selected consumers acknowledged in the time range.
-func (s *Reader) selectAcknowledged(ctx context.Context, sel *trail.Selection, copies scan, after *trail.Message) ([]trail.Message, error) {
+func (s searches) selectAcknowledged(ctx context.Context, sel *trail.Selection, copies scan, after *trail.Message) ([]trail.Message, error) {
 	acknowledged, err := s.acknowledgedOffsets(ctx, sel)
 	if err != nil || len(acknowledged) == 0 {
 		return []trail.Message{}, err
@@ -57,7 +57,7 @@ func (s *Reader) selectAcknowledged(ctx context.Context, sel *trail.Selection, c
 
 // acknowledgedOffsets returns the offsets that the selected consumers acknowledged in the time range. A commit also passes the
 // messages that were sent back, and those are left out.
-func (s *Reader) acknowledgedOffsets(ctx context.Context, sel *trail.Selection) (queueOffsets, error) {
+func (s searches) acknowledgedOffsets(ctx context.Context, sel *trail.Selection) (queueOffsets, error) {
 	passed, err := s.passedOffsets(ctx, sel)
 	if err != nil || len(passed) == 0 {
 		return nil, err
@@ -74,7 +74,7 @@ func (s *Reader) acknowledgedOffsets(ctx context.Context, sel *trail.Selection) 
 }
 
 // passedOffsets returns the offsets of the selected consumers' acknowledgments in the time range.
-func (s *Reader) passedOffsets(ctx context.Context, sel *trail.Selection) (queueOffsets, error) {
+func (s searches) passedOffsets(ctx context.Context, sel *trail.Selection) (queueOffsets, error) {
 	from, to, ofGroup := sel.Query.FromMicros, sel.Query.ToMicros, rangesOfGroup(sel.Group, sel.Topics)
 	acks := settlementRows.between(from, to, ofGroup, outcomeIn(fate.Acknowledged))
 	if len(sel.Consumers) > 0 {
@@ -123,7 +123,7 @@ func queueOfSettlement(c *trail.Settlement) trail.QueueRef {
 
 // closeRanges sets the starts of some commits. After a leader change, that of a queue's first commit may be unknown. It is then where
 // the previous settlement of that queue ended. If the trail has none, it is older than the queue's messages in the trail.
-func (s *Reader) closeRanges(ctx context.Context, settlements scan, open []trail.Settlement) error {
+func (s searches) closeRanges(ctx context.Context, settlements scan, open []trail.Settlement) error {
 	byQueue := map[trail.QueueRef][]int{}
 	previous := make([]int64, len(open)) // the position of the latest settlement that was found before each
 	var keys []readerKey
@@ -147,7 +147,7 @@ func (s *Reader) closeRanges(ctx context.Context, settlements scan, open []trail
 }
 
 // sentBackOffsets returns the offsets that a group has sent back, unless its last rewind went back to them.
-func (s *Reader) sentBackOffsets(ctx context.Context, settlements scan) (queueOffsets, error) {
+func (s searches) sentBackOffsets(ctx context.Context, settlements scan) (queueOffsets, error) {
 	type rewind struct{ to, position int64 }
 	var queue trail.QueueRef
 	var r trail.Range

@@ -148,7 +148,7 @@ func (s *Store) locate(ctx context.Context, broker string) (int, error) {
 	var wg sync.WaitGroup
 	for i, shard := range s.shards {
 		wg.Go(func() {
-			errs[i] = shard.all().query(forWriter(ctx), func(rows driver.Rows) error { return rows.Scan(&newest[i][0], &newest[i][1]) },
+			errs[i] = shard.own().query(forWriter(ctx), func(rows driver.Rows) error { return rows.Scan(&newest[i][0], &newest[i][1]) },
 				sql, arg("broker", broker))
 		})
 	}

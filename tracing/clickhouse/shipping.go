@@ -82,7 +82,7 @@ func (s *Store) addSummary(ctx context.Context) error {
 }
 
 // summary returns the extents and marks of ship_log, followed by its holes. Both are newest first.
-func (s *Reader) summary(ctx context.Context) ([]trail.Shipped, error) {
+func (s evidence) summary(ctx context.Context) ([]trail.Shipped, error) {
 	if s.memory != nil {
 		v, err := s.view(ctx)
 		if err != nil {
@@ -93,7 +93,7 @@ func (s *Reader) summary(ctx context.Context) ([]trail.Shipped, error) {
 			return r == nil || !visibleTopic(r, expr.Constant(row.Topic)).IsFalse()
 		}), nil
 	}
-	return shared(ctx, s, "summary", func() ([]trail.Shipped, error) {
+	return shared(ctx, s.snapshot, "summary", func() ([]trail.Shipped, error) {
 		var rows []trail.Shipped
 		err := s.queryStored(ctx, scanningInto(&rows, scanShipped), fmt.Sprintf("SELECT %s, node, broker, source, min(from_position), max(to_position), %s,"+
 			" %s AS newest, sum(rows), not_recorded, reason, topic FROM %s GROUP BY %s ORDER BY not_recorded > 0, newest DESC LIMIT %d",
@@ -102,7 +102,7 @@ func (s *Reader) summary(ctx context.Context) ([]trail.Shipped, error) {
 	})
 }
 
-func (s *Reader) shipping(ctx context.Context, from, to int64, topic string) (sh shipping, err error) {
+func (s evidence) shipping(ctx context.Context, from, to int64, topic string) (sh shipping, err error) {
 	if sh.progress, err = s.view(ctx); err != nil {
 		return sh, err
 	}
@@ -137,7 +137,7 @@ func (s *Reader) shipping(ctx context.Context, from, to int64, topic string) (sh
 	if n := len(rows); n == maxSummaryRows && from <= rows[n-1].ToMicros {
 		sh.gaps = append(sh.gaps, trail.Gap{Code: trail.GapTruncated, ToMicros: rows[n-1].ToMicros})
 	}
-	stale, err := shared(ctx, s, "stale", func() ([]trail.Gap, error) { return s.staleGaps(ctx, sh.extents) })
+	stale, err := shared(ctx, s.snapshot, "stale", func() ([]trail.Gap, error) { return s.staleGaps(ctx, sh.extents) })
 	sh.gaps = append(sh.gaps, stale...)
 	return sh, err
 }
@@ -153,7 +153,7 @@ func lastRetention(summary []trail.Shipped) time.Duration {
 	return time.Duration(last.To) * time.Second
 }
 
-func (s *Reader) extents(ctx context.Context) ([]extent, error) {
+func (s evidence) extents(ctx context.Context) ([]extent, error) {
 	rows, err := s.summary(ctx)
 	return extentsIn(rows), err
 }
@@ -182,7 +182,7 @@ func holesIn(summary []trail.Shipped, from, to int64, topics ...string) []trail.
 }
 
 // lastHoles returns the last maxHoles holes in a time range that affect the given topics.
-func (s *Reader) lastHoles(ctx context.Context, from, to int64, topics ...string) ([]trail.Shipped, error) {
+func (s evidence) lastHoles(ctx context.Context, from, to int64, topics ...string) ([]trail.Shipped, error) {
 	rows, err := s.summary(ctx)
 	all := holesIn(rows, from, to, topics...)
 	return all[max(0, len(all)-maxHoles):], err

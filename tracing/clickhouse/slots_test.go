@@ -36,7 +36,7 @@ func TestWaitingQueriesLeaveConnectionsForTheFlush(t *testing.T) {
 	results := make(chan error, 2*s.o.maxConns())
 	for range cap(results) {
 		running.Go(func() {
-			got, err := collect(ctx, s, scanText, fmt.Sprintf("SELECT toString(count()) FROM %s.happenings", o.Database))
+			got, err := collect(ctx, s.snapshot(), scanText, fmt.Sprintf("SELECT toString(count()) FROM %s.happenings", o.Database))
 			if err == nil && !slices.Equal(got, []string{"1"}) {
 				err = fmt.Errorf("a query counted %v rows, want 1", got)
 			}
@@ -61,7 +61,7 @@ func TestWaitingQueriesLeaveConnectionsForTheFlush(t *testing.T) {
 func TestAQueryWaitsForASlot(t *testing.T) {
 	s := openPooled(t)
 	query := func(ctx context.Context) error {
-		return s.query(ctx, func(driver.Rows) error { return nil }, "SELECT 1")
+		return s.snapshot().query(ctx, func(driver.Rows) error { return nil }, "SELECT 1")
 	}
 	for range defaultQueries {
 		s.slots <- struct{}{}

@@ -22,7 +22,7 @@ func tableParam(name string) string { return "{" + name + ":Table}" }
 
 // source returns the SQL for a table as the scope shows it. ClickHouse pushes conditions into the subqueries and
 // drops their unused columns, so indexes and projections still apply.
-func (s *Reader) source(table string) string {
+func (s *snapshot) source(table string) string {
 	from := s.o.Database + "." + table
 	if s.shards != nil {
 		from += allShards
@@ -31,7 +31,7 @@ func (s *Reader) source(table string) string {
 }
 
 // bindTables replaces the table parameters of a query with their sources, and adds the settings that those need.
-func (s *Reader) bindTables(sql string, settings clickhouse.Settings) (string, error) {
+func (s *snapshot) bindTables(sql string, settings clickhouse.Settings) (string, error) {
 	var sources []string
 	for table := range visibleRows {
 		if param := tableParam(table); strings.Contains(sql, param) {

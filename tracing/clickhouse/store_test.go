@@ -45,7 +45,7 @@ func TestIDsMatchSQL(t *testing.T) {
 	n := 0
 	sql := "SELECT lower(hex(sipHash128Reference(id))), " + span("id", "grp", "attempt", "step") +
 		" FROM (SELECT arrayJoin(arrayZip({ids:Array(String)}, {groups:Array(String)}, {attempts:Array(UInt16)}, {steps:Array(String)})) AS r, r.1 AS id, r.2 AS grp, r.3 AS attempt, r.4 AS step)"
-	err := s.query(context.Background(), func(rows driver.Rows) error {
+	err := s.snapshot().query(context.Background(), func(rows driver.Rows) error {
 		var traceID, spanID string
 		if err := rows.Scan(&traceID, &spanID); err != nil {
 			return err
@@ -368,7 +368,7 @@ func TestVeryLongRetention(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := uint64(0)
-	err = s.query(context.Background(), func(rows driver.Rows) error { return rows.Scan(&n) },
+	err = s.snapshot().query(context.Background(), func(rows driver.Rows) error { return rows.Scan(&n) },
 		"SELECT count() FROM "+o.Database+".messages")
 	if err != nil || n != 1 {
 		t.Errorf("%d messages %v", n, err)

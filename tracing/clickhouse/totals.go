@@ -69,7 +69,7 @@ func queueFields(q *trail.QueueRef) []expr.Output {
 }
 
 // tallies counts the messages of a scan by queue and interval. The queues from lastQueue on count as one.
-func (s *Reader) tallies(ctx context.Context, q scan, length int64, lastQueue int32) ([]trail.Tally, error) {
+func (s *snapshot) tallies(ctx context.Context, q scan, length int64, lastQueue int32) ([]trail.Tally, error) {
 	type tally struct {
 		trail.Tally
 		offsets int64 // their sum

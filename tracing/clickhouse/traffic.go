@@ -17,7 +17,8 @@ import (
 var isScheduledByUser = expr.And(inParkingTopic, col.Timing.Is(trail.TimingParked), expr.Not(col.RealTopic.HasPrefix("%")))
 
 // Traffic implements trail.TrafficReader.
-func (s *Reader) Traffic(ctx context.Context, from, to int64) (trail.Traffic, error) {
+func (reader *Reader) Traffic(ctx context.Context, from, to int64) (trail.Traffic, error) {
+	s := reader.sums()
 	from, end := inWholeCells(ctx, from, to)
 	out := trail.Traffic{FromMicros: from}
 	type fields = []expr.Output
@@ -59,7 +60,7 @@ func inWholeCells(ctx context.Context, from, to int64) (_, end int64) {
 }
 
 // firstSend returns trail.Traffic.FirstMicros.
-func (s *Reader) firstSend(ctx context.Context, from, to int64) (first int64, err error) {
+func (s sums) firstSend(ctx context.Context, from, to int64) (first int64, err error) {
 	var at int64
 	sends := messageRows.between(from-min(to-from, time.Hour.Microseconds()), from, inUserTopic, isReadable)
 	err = s.each(ctx, sends.first(1, order{}), func() { first = from - 1 }, col.Appended.To(&at))
@@ -72,7 +73,8 @@ func (s *Reader) firstSend(ctx context.Context, from, to int64) (first int64, er
 }
 
 // CountStored implements trail.Flows.
-func (s *Reader) CountStored(ctx context.Context, from, to int64) (map[string]uint64, error) {
+func (reader *Reader) CountStored(ctx context.Context, from, to int64) (map[string]uint64, error) {
+	s := reader.sums()
 	var topic string
 	var n uint64
 	counts := map[string]uint64{}
@@ -83,7 +85,7 @@ func (s *Reader) CountStored(ctx context.Context, from, to int64) (map[string]ui
 
 // countMessages counts the readable and the scheduled messages of each producer, and the dead letters, in one query. A scheduled
 // message counts for its destination.
-func (s *Reader) countMessages(ctx context.Context, from, to int64, out *trail.Traffic) error {
+func (s sums) countMessages(ctx context.Context, from, to int64, out *trail.Traffic) error {
 	var c trail.ClientCount
 	var destination, origin string
 	var readable, parked, dead clientSums
@@ -103,7 +105,7 @@ func (s *Reader) countMessages(ctx context.Context, from, to int64, out *trail.T
 }
 
 // countByClient adds up the counts of each topic, group and client, and returns the largest ones.
-func (s *Reader) countByClient(ctx context.Context, q scan, fields func(*trail.ClientCount) []expr.Output) ([]trail.ClientCount, error) {
+func (s sums) countByClient(ctx context.Context, q scan, fields func(*trail.ClientCount) []expr.Output) ([]trail.ClientCount, error) {
 	var c trail.ClientCount
 	var sums clientSums
 	err := s.each(ctx, q.streamed(), func() { sums.count(&c) }, fields(&c)...)

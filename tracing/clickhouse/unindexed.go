@@ -22,16 +22,17 @@ import (
 const stateMarks = 1 << trail.HashBits
 
 // Unindexed implements trail.BusinessIDs.
-func (s *Reader) Unindexed(ctx context.Context, topic string, from, to int64) ([]trail.UnindexedRange, error) {
+func (reader *Reader) Unindexed(ctx context.Context, topic string, from, to int64) ([]trail.UnindexedRange, error) {
+	s := reader.index()
 	u := unindexed{hasher: s.IDHasher(), ranges: map[topicState]*trail.UnindexedRange{}}
 	if u.hasher == nil {
 		return nil, nil
 	}
-	s, err := s.steady(ctx)
+	v, err := s.view(ctx)
 	if err != nil {
 		return nil, err
 	}
-	stored := min(to, s.fixed.cut(messageRows))
+	stored := min(to, v.cut(messageRows))
 	var distrusted int64
 	if from < stored {
 		distrusted, err = s.readStateMarks(ctx, &u, topic, from, stored)
@@ -50,7 +51,7 @@ func (s *Reader) Unindexed(ctx context.Context, topic string, from, to int64) ([
 }
 
 // readStateMarks adds the ranges that the index reports. It returns the time before which the index may be incomplete.
-func (s *Reader) readStateMarks(ctx context.Context, u *unindexed, topic string, from, to int64) (distrusted int64, err error) {
+func (s index) readStateMarks(ctx context.Context, u *unindexed, topic string, from, to int64) (distrusted int64, err error) {
 	complete := appendShape(nil, &trail.IDSet{State: businessid.Complete, Fingerprint: u.hasher.Fingerprint()})
 	completeMark := stateMarks + binary.LittleEndian.Uint64(append(complete, make([]byte, 8)...))
 	inRange := fmt.Sprintf("%s AND minute BETWEEN %d AND %d", col.Topic.IsIfSet(topic).SQL, from/minuteMicros*60, min(to, expr.LastMicros)/1e6)
@@ -76,7 +77,7 @@ func (s *Reader) readStateMarks(ctx context.Context, u *unindexed, topic string,
 }
 
 // readStates adds the ranges of the messages in a scan.
-func (s *Reader) readStates(ctx context.Context, u *unindexed, topic string, rows scan) error {
+func (s index) readStates(ctx context.Context, u *unindexed, topic string, rows scan) error {
 	if topic != "" {
 		rows = rows.and(sentTo(topic))
 	}

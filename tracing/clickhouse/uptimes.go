@@ -9,7 +9,7 @@ import (
 
 // uptimes returns the times since from during which a single node was running. Such a node holds no elections, but
 // records its starts and stops.
-func (s *Reader) uptimes(ctx context.Context, from int64) (all []trail.Leadership, err error) {
+func (s evidence) uptimes(ctx context.Context, from int64) (all []trail.Leadership, err error) {
 	events, err := s.nodeEvents(ctx)
 	var since int64
 	for i := 0; i < len(events) && events[i].AtMicros < from; i++ {
@@ -50,7 +50,7 @@ func (s *Reader) uptimes(ctx context.Context, from int64) (all []trail.Leadershi
 }
 
 // lastStored returns the store time of the last message in a time range, or 0.
-func (s *Reader) lastStored(ctx context.Context, from, to int64) (at int64, err error) {
+func (s evidence) lastStored(ctx context.Context, from, to int64) (at int64, err error) {
 	var newest int64
 	err = s.each(ctx, messageRows.between(from, to).fromTotals(), func() { at = max(at, newest) }, col.Broker.To(new(string)), col.Appended.Max(&newest))
 	return at, err

@@ -69,7 +69,7 @@ func (s *Store) Record(ctx context.Context, token string, blocks []trail.Shipped
 // Recorded implements trail.Writer.
 func (s *Store) Recorded(ctx context.Context, token string) (bool, error) {
 	var n uint64
-	err := s.all().query(forWriter(ctx), func(rows driver.Rows) error { return rows.Scan(&n) },
+	err := s.own().query(forWriter(ctx), func(rows driver.Rows) error { return rows.Scan(&n) },
 		fmt.Sprintf("SELECT count() FROM %s WHERE block = {block:String}", shipLogTable), arg("block", token))
 	return n > 0, err
 }
