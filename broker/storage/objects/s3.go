@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -16,18 +15,18 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 )
 
-// S3 configures access to a bucket. Credentials come from the usual AWS sources; see credentialChain.
+// S3 configures access to a bucket. Credentials come from the usual AWS sources; see awsIdentity.
 type S3 struct {
 	Bucket, Prefix string
 	// Endpoint is the server's URL. It defaults to AWS_ENDPOINT_URL_S3, then AWS_ENDPOINT_URL, then
 	// Amazon S3.
 	Endpoint string
-	// Region is the region that requests are signed for. By default it comes from AWS_REGION, AWS_DEFAULT_REGION, the
-	// endpoint's name or the AWS config file.
+	// Region is the region that requests are signed for. By default it comes from the endpoint's name, AWS_REGION,
+	// AWS_DEFAULT_REGION or the AWS config file.
 	Region string
 	// Addressing is path (endpoint/bucket), virtual (bucket.endpoint) or auto, which is the default.
 	Addressing string
@@ -36,20 +35,21 @@ type S3 struct {
 }
 
 type s3Store struct {
-	client *minio.Client
-	core   minio.Core
 	S3
-	keys          *renewedCredentials
-	vendor        *vendorTransport
+	options s3.Options // without the credentials and the region
+	keys    *renewedCredentials
+	region  atomic.Pointer[string] // nil until it is known
+
+	vendorHeader  atomic.Pointer[string]  // nil unless the server is one of vendors
 	unconditional [writeKinds]atomic.Bool // set if the server does not support the condition
 }
 
 const (
 	defaultTimeout = time.Minute
+	defaultRegion  = "us-east-1"
 	amazonEndpoint = "https://s3.amazonaws.com"
 	// Objects larger than partSize are uploaded in parts of this size, each with a checksum.
 	partSize     = 16 << 20
-	maxAttempts  = 5
 	abortTimeout = 2 * time.Second // for deleting the parts of a failed upload
 )
 
@@ -67,59 +67,17 @@ func OpenS3(o S3) (Store, error) {
 	if err != nil || at.Host == "" || at.Scheme != "http" && at.Scheme != "https" {
 		return nil, fmt.Errorf("invalid endpoint %q: must be a URL like https://s3.example.com", o.Endpoint)
 	}
-	region, lookup, err := o.resolve(at.Hostname())
+	o.Endpoint = at.Scheme + "://" + at.Host // the SDK would put a path before every key
+	region, pathStyle, err := o.resolve(at.Hostname())
 	if err != nil {
 		return nil, err
 	}
-	transport, err := o.transport(at.Scheme == "https")
-	if err != nil {
-		return nil, err
+	s := &s3Store{S3: o, options: o.clientOptions(pathStyle)}
+	s.keys = &renewedCredentials{source: awsIdentity{host: at.Hostname(), region: region}}
+	if region != "" {
+		s.region.Store(&region)
 	}
-	keys := &renewedCredentials{source: awsIdentity{host: at.Hostname(), region: region}}
-	vendor := &vendorTransport{next: transport, creds: credentials.New(keys)}
-	client, err := minio.New(at.Host, &minio.Options{
-		Creds:  vendor.creds,
-		Secure: at.Scheme == "https", Region: region, BucketLookup: lookup, MaxRetries: maxAttempts, Transport: vendor,
-	})
-	if err != nil {
-		return nil, err
-	}
-	return &s3Store{client: client, core: minio.Core{Client: client}, S3: o, keys: keys, vendor: vendor}, nil
-}
-
-// transport returns an HTTP transport that times out stalled connections.
-func (o *S3) transport(secure bool) (*http.Transport, error) {
-	t, err := minio.DefaultTransport(secure)
-	if err != nil {
-		return nil, err
-	}
-	dial, timeout := t.DialContext, o.Timeout
-	t.ResponseHeaderTimeout = timeout
-	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		c, err := dial(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return &idleTimeoutConn{c, timeout}, nil
-	}
-	return t, nil
-}
-
-// idleTimeoutConn is a connection that fails if it makes no progress for the timeout.
-type idleTimeoutConn struct {
-	net.Conn
-	timeout time.Duration
-}
-
-func (c *idleTimeoutConn) Read(b []byte) (int, error) {
-	_ = c.SetDeadline(time.Now().Add(c.timeout))
-	return c.Conn.Read(b)
-}
-
-// Write extends the read deadline too, because a Read may already be waiting for the response.
-func (c *idleTimeoutConn) Write(b []byte) (int, error) {
-	_ = c.SetDeadline(time.Now().Add(c.timeout))
-	return c.Conn.Write(b)
+	return s, nil
 }
 
 // String implements Store.
@@ -132,18 +90,18 @@ func (s *s3Store) translateError(name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	r := minio.ToErrorResponse(err)
+	status, code := responseOf(err).StatusCode, errorCode(err)
 	switch {
-	case r.Code == "NoSuchBucket":
+	case code == "NoSuchBucket":
 		return fmt.Errorf("bucket %s does not exist at %s", s.Bucket, s.Endpoint)
-	case r.StatusCode == http.StatusNotFound || r.Code == "NoSuchKey":
+	case status == http.StatusNotFound || code == "NoSuchKey":
 		return fmt.Errorf("%s: %w", name, ErrNotFound)
-	case r.StatusCode == http.StatusPreconditionFailed:
+	case status == http.StatusPreconditionFailed:
 		return ErrExists
-	case r.StatusCode == http.StatusInsufficientStorage || r.Code == "XMinioStorageFull" || r.Code == "QuotaExceeded":
+	case status == http.StatusInsufficientStorage || code == "XMinioStorageFull" || code == "QuotaExceeded":
 		return fmt.Errorf("%w: %w", ErrFull, err)
 	}
-	denied := r.StatusCode == http.StatusForbidden || r.StatusCode == http.StatusUnauthorized
+	denied := status == http.StatusForbidden || status == http.StatusUnauthorized
 	if why := s.keys.missing.Load(); denied && why != nil {
 		// The cause is not wrapped, so that a missing token file does not look like a missing object.
 		err = fmt.Errorf("%w (%w: %v)", err, errNoCredentials, *why)
@@ -158,7 +116,7 @@ func (s *s3Store) Put(ctx context.Context, name string, r io.Reader, size int64)
 	}
 	err := s.upload(ctx, s.key(name), r, size)
 	// A conflict means only that another request interfered, which may have failed too.
-	if minio.ToErrorResponse(err).StatusCode == http.StatusConflict && errors.Is(s.checkAbsent(ctx, name), ErrExists) {
+	if responseOf(err).StatusCode == http.StatusConflict && errors.Is(s.checkAbsent(ctx, name), ErrExists) {
 		return ErrExists
 	}
 	return s.translateError(name, err)
@@ -166,7 +124,12 @@ func (s *s3Store) Put(ctx context.Context, name string, r io.Reader, size int64)
 
 // checkAbsent returns ErrExists if the object exists.
 func (s *s3Store) checkAbsent(ctx context.Context, name string) error {
-	_, err := s.client.StatObject(ctx, s.Bucket, s.key(name), minio.StatObjectOptions{})
+	client, err := s.client(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &s.Bucket, Key: new(s.key(name))})
+	s.noteVendor(responseOf(err).Header)
 	if err = s.translateError(name, err); errors.Is(err, ErrNotFound) {
 		return nil
 	}
@@ -178,49 +141,63 @@ func (s *s3Store) Get(ctx context.Context, name string, from, size int64) (io.Re
 	if size == 0 {
 		return io.NopCloser(bytes.NewReader(nil)), nil
 	}
-	opts := minio.GetObjectOptions{}
-	var err error
+	request := &s3.GetObjectInput{Bucket: &s.Bucket, Key: new(s.key(name))}
 	switch {
 	case size > 0:
-		err = opts.SetRange(from, from+size-1)
+		request.Range = new(fmt.Sprintf("bytes=%d-%d", from, from+size-1))
 	case from > 0:
-		err = opts.SetRange(from, 0)
+		request.Range = new(fmt.Sprintf("bytes=%d-", from))
 	}
+	client, err := s.client(ctx)
 	if err != nil {
 		return nil, err
 	}
-	body, info, _, err := s.core.GetObject(ctx, s.Bucket, s.key(name), opts)
+	object, err := client.GetObject(ctx, request)
 	if err != nil {
 		return nil, s.translateError(name, err)
 	}
-	if size > 0 && info.Size != size {
-		return nil, errors.Join(fmt.Errorf("%s: %s returned %d bytes, expected %d", name, s.Endpoint, info.Size,
-			size), body.Close())
+	if got := aws.ToInt64(object.ContentLength); size > 0 && got != size {
+		err := fmt.Errorf("%s: %s returned %d bytes, expected %d", name, s.Endpoint, got, size)
+		return nil, errors.Join(err, object.Body.Close())
 	}
-	return body, nil
+	return object.Body, nil
 }
 
 // List implements Store.
 func (s *s3Store) List(ctx context.Context, directory string) ([]Object, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	client, err := s.client(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var out []Object
 	prefix := s.key(directory) + "/"
-	for o := range s.client.ListObjectsIter(ctx, s.Bucket, minio.ListObjectsOptions{Prefix: prefix}) {
-		if o.Err != nil {
-			return nil, s.translateError(directory, o.Err)
+	request := &s3.ListObjectsV2Input{Bucket: &s.Bucket, Prefix: &prefix, Delimiter: new("/")}
+	for pages := s3.NewListObjectsV2Paginator(client, request); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, s.translateError(directory, err)
 		}
-		name := strings.TrimPrefix(o.Key, prefix)
-		if name != "" && !strings.HasSuffix(name, "/") {
-			out = append(out, Object{name, o.Size})
+		if aws.ToBool(page.IsTruncated) && !pages.HasMorePages() { // a caller would take the other objects for deleted
+			return nil, fmt.Errorf("%s: %s returned an incomplete list without a continuation token", directory, s.Endpoint)
+		}
+		for _, o := range page.Contents {
+			name := strings.TrimPrefix(aws.ToString(o.Key), prefix)
+			if name != "" && !strings.HasSuffix(name, "/") {
+				out = append(out, Object{name, aws.ToInt64(o.Size)})
+			}
 		}
 	}
-	return out, context.Cause(ctx)
+	return out, nil
 }
 
 // Delete implements Store.
 func (s *s3Store) Delete(ctx context.Context, name string) error {
-	err := s.translateError(name, s.client.RemoveObject(ctx, s.Bucket, s.key(name), minio.RemoveObjectOptions{}))
+	client, err := s.client(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &s.Bucket, Key: new(s.key(name))})
+	err = s.translateError(name, err)
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}

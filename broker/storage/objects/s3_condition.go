@@ -4,13 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
-	"regexp"
 	"strings"
-	"sync/atomic"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
-	"github.com/minio/minio-go/v7/pkg/signer"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
 // A writeKind is a request that can carry the condition that its object does not exist. A server may support the condition
@@ -24,24 +21,29 @@ const (
 	writeKinds
 )
 
+// A requestOption changes one request to the bucket.
+type requestOption = func(*s3.Options)
+
 // ifAbsent calls write with the condition that the object does not exist. If the server does not support the condition, it
 // calls write again without it, and leaves it out from then on.
-func (s *s3Store) ifAbsent(ctx context.Context, kind writeKind, write func(context.Context, minio.PutObjectOptions) error) error {
-	header := s.vendor.header.Load()
-	if s.unconditional[putObject].Load() || s.unconditional[kind].Load() || kind == startUpload && header == nil {
-		return write(ctx, putOptions())
+func (s *s3Store) ifAbsent(ctx context.Context, kind writeKind, write func(*s3.Client, ...requestOption) error) error {
+	client, err := s.client(ctx)
+	if err != nil {
+		return err
 	}
-	conditional, o := ctx, putOptions()
-	if header != nil {
-		conditional = context.WithValue(ctx, forbidKey{}, *header)
-	} else {
-		o.SetMatchETagExcept("*")
+	vendorHeader := s.vendorHeader.Load()
+	if s.unconditional[putObject].Load() || s.unconditional[kind].Load() || kind == startUpload && vendorHeader == nil {
+		return write(client)
 	}
-	rejection := write(conditional, o)
+	condition := smithyhttp.SetHeaderValue("If-None-Match", "*")
+	if vendorHeader != nil {
+		condition = smithyhttp.SetHeaderValue(*vendorHeader, "true")
+	}
+	rejection := write(client, s3.WithAPIOptions(condition))
 	if !mayRejectCondition(rejection) {
 		return rejection
 	}
-	err := write(ctx, putOptions())
+	err = write(client)
 	if err == nil && !s.unconditional[kind].Swap(true) {
 		slog.Warn("the S3 server does not implement conditional writes, so nothing prevents another cluster that uses the "+
 			"same prefix from overwriting objects", "bucket", s.Bucket, "prefix", s.Prefix, "multipart", kind != putObject, "err", rejection)
@@ -51,9 +53,9 @@ func (s *s3Store) ifAbsent(ctx context.Context, kind writeKind, write func(conte
 
 // mayRejectCondition reports whether err is a response that servers give to a header that they do not support.
 func mayRejectCondition(err error) bool {
-	e := minio.ToErrorResponse(err)
-	return e.StatusCode == http.StatusNotImplemented || e.Code == "NotImplemented" || e.Code == "InvalidArgument" ||
-		e.Code == "SignatureDoesNotMatch"
+	code := errorCode(err)
+	return responseOf(err).StatusCode == http.StatusNotImplemented || code == "NotImplemented" ||
+		code == "InvalidArgument" || code == "SignatureDoesNotMatch"
 }
 
 // vendors lists the servers that have a header of their own in place of If-None-Match. They respond with status 409 if the
@@ -63,34 +65,12 @@ var vendors = []struct{ server, requestID, forbid string }{
 	{"tencent-cos", "X-Cos-Request-Id", "X-Cos-Forbid-Overwrite"},
 }
 
-// forbidKey is the context key of the header that vendorTransport adds to a request.
-type forbidKey struct{}
-
-// vendorTransport adds a vendor's header, for which the S3 client has no option. It recognizes the vendor by its responses,
-// so that private endpoints work too. Every upload is preceded by a lookup, which provides such a response.
-type vendorTransport struct {
-	next   http.RoundTripper
-	creds  *credentials.Credentials
-	header atomic.Pointer[string] // nil unless the server is one of vendors
-}
-
-var signedRegion = regexp.MustCompile(`/([^/]*)/s3/aws4_request`)
-
-// RoundTrip implements http.RoundTripper.
-func (t *vendorTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if header, ok := r.Context().Value(forbidKey{}).(string); ok {
-		r = r.Clone(r.Context())
-		r.Header.Set(header, "true")
-		region := signedRegion.FindStringSubmatch(r.Header.Get("Authorization"))
-		if c, err := t.creds.GetWithContext(nil); err == nil && region != nil { // the signature must cover the header
-			r = signer.SignV4(*r, c.AccessKeyID, c.SecretAccessKey, c.SessionToken, region[1])
-		}
-	}
-	resp, err := t.next.RoundTrip(r)
+// noteVendor recognizes a vendor by the header of a response, so that private endpoints work too. Every upload is preceded
+// by a lookup, which provides such a response.
+func (s *s3Store) noteVendor(header http.Header) {
 	for i, v := range vendors {
-		if err == nil && (strings.EqualFold(resp.Header.Get("Server"), v.server) || resp.Header.Get(v.requestID) != "") {
-			t.header.Store(&vendors[i].forbid)
+		if strings.EqualFold(header.Get("Server"), v.server) || header.Get(v.requestID) != "" {
+			s.vendorHeader.Store(&vendors[i].forbid)
 		}
 	}
-	return resp, err
 }

@@ -10,17 +10,18 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
 const (
@@ -65,7 +66,7 @@ func (a *awsIdentity) retrieve(ctx context.Context, profile *config.SharedConfig
 		return webIdentityWithoutRole(ctx)
 	}
 	if !hasWebIdentity && profile.CredentialProcess != "" && !hasShell() {
-		return retrieveFrom(ctx, &credentials.FileAWSCredentials{Profile: profile.Profile})
+		return runWithoutShell(ctx, profile.CredentialProcess)
 	}
 	loaded, err := config.LoadDefaultConfig(ctx, a.serviceOptions(profile)...)
 	if err != nil {
@@ -81,25 +82,26 @@ func hasShell() bool {
 	return noShell == nil || noCmd == nil
 }
 
+// runWithoutShell runs a credential_process whose arguments are separated by spaces.
+func runWithoutShell(ctx context.Context, command string) (aws.Credentials, error) {
+	words := strings.Fields(command)
+	build := func(ctx context.Context) (*exec.Cmd, error) {
+		return exec.CommandContext(ctx, words[0], words[1:]...), nil
+	}
+	return processcreds.NewProviderCommand(processcreds.NewCommandBuilderFunc(build)).Retrieve(ctx)
+}
+
 // webIdentityWithoutRole exchanges a token at a private token service. The SDK demands a role, but MinIO takes the rights
 // from the token's claims.
 func webIdentityWithoutRole(ctx context.Context) (aws.Credentials, error) {
-	readToken := func() (*credentials.WebIdentityToken, error) {
-		token, err := os.ReadFile(os.Getenv(webIdentityVariable))
-		return &credentials.WebIdentityToken{Token: string(token)}, err
-	}
-	return retrieveFrom(ctx, &credentials.STSWebIdentity{STSEndpoint: tokenEndpoint(), GetWebIDTokenExpiry: readToken})
+	tokens := sts.New(sts.Options{BaseEndpoint: new(tokenEndpoint()), Region: defaultRegion})
+	token := stscreds.IdentityTokenFile(os.Getenv(webIdentityVariable))
+	return stscreds.NewWebIdentityRoleProvider(tokens, "", token).Retrieve(ctx)
 }
 
 // tokenEndpoint returns the URL of the token service, or "" if it is Amazon's.
 func tokenEndpoint() string {
 	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), os.Getenv("AWS_ENDPOINT_URL"))
-}
-
-func retrieveFrom(ctx context.Context, source credentials.Provider) (aws.Credentials, error) {
-	v, err := source.RetrieveWithCredContext(&credentials.CredContext{Context: ctx, Client: http.DefaultClient})
-	return aws.Credentials{AccessKeyID: v.AccessKeyID, SecretAccessKey: v.SecretAccessKey, SessionToken: v.SessionToken,
-		CanExpire: !v.Expiration.IsZero(), Expires: v.Expiration}, err
 }
 
 type sdkOption = func(*config.LoadOptions) error
@@ -112,7 +114,7 @@ func (a *awsIdentity) serviceOptions(profile *config.SharedConfig) []sdkOption {
 	options := []sdkOption{
 		config.WithHTTPClient(client),
 		config.WithLogger(logging.Nop{}),
-		config.WithRegion(cmp.Or(os.Getenv("AWS_REGION"), a.region, profile.Region, "us-east-1")),
+		config.WithRegion(cmp.Or(os.Getenv("AWS_REGION"), a.region, profile.Region, defaultRegion)),
 		config.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { o.HTTPClient = client }),
 		config.WithAssumeRoleCredentialOptions(func(o *stscreds.AssumeRoleOptions) {
 			o.RoleSessionName = cmp.Or(o.RoleSessionName, sessionName)

@@ -8,14 +8,26 @@ import (
 	"os"
 	"regexp"
 	"strings"
-
-	"github.com/minio/minio-go/v7"
 )
 
-// virtualHostOnly matches the endpoints of Aliyun OSS, Huawei OBS and Tencent COS, which reject path-style requests.
-// It has one capture group per provider, which holds the region.
-var virtualHostOnly = regexp.MustCompile(`^(?:(?:s3\.)?oss-([a-z0-9-]+?)(?:-internal)?\.aliyuncs\.com|` +
-	`obs\.([a-z0-9-]+)\.myhuaweicloud\.(?:com|eu)|cos(?:-internal)?\.([a-z0-9-]+)\.(?:myqcloud\.com|tencentcos\.cn))$`)
+// regionalHosts match the endpoints whose name has the region, which they capture. All of them prefer or require the
+// bucket in the host name.
+var regionalHosts = []*regexp.Regexp{
+	regexp.MustCompile(`(?:^|\.)s3(?:-fips)?(?:\.dualstack)?[.-]([a-z]+(?:-[a-z]+)+-\d+)(?:\.vpce)?\.amazonaws\.(?:com|com\.cn|eu)$`),
+	regexp.MustCompile(`^(?:s3\.)?oss-([a-z0-9-]+?)(?:-internal)?\.aliyuncs\.com$`),           // Aliyun OSS
+	regexp.MustCompile(`^obs\.([a-z0-9-]+)\.myhuaweicloud\.(?:com|eu)$`),                      // Huawei OBS
+	regexp.MustCompile(`^cos(?:-internal)?\.([a-z0-9-]+)\.(?:myqcloud\.com|tencentcos\.cn)$`), // Tencent COS
+}
+
+// regionInName returns the region that an endpoint's host names, or "".
+func regionInName(host string) string {
+	for _, pattern := range regionalHosts {
+		if m := pattern.FindStringSubmatch(strings.ToLower(host)); m != nil {
+			return m[1]
+		}
+	}
+	return ""
+}
 
 // setQuery applies the options after the ? in s3://BUCKET/PREFIX?region=…, unless they are already set.
 func (o *S3) setQuery(query string) error {
@@ -34,26 +46,25 @@ func (o *S3) setQuery(query string) error {
 	return nil
 }
 
-// resolve returns the region and the addressing style for the endpoint's host. An empty region makes the client ask the
-// server for it.
-func (o *S3) resolve(host string) (region string, style minio.BucketLookupType, err error) {
-	region = cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
-	switch m := virtualHostOnly.FindStringSubmatch(strings.ToLower(host)); {
-	case m != nil:
-		region, style = cmp.Or(region, m[1]+m[2]+m[3]), minio.BucketLookupDNS
-	case o.Endpoint == amazonEndpoint:
-		style = minio.BucketLookupAuto // the bucket may be in another region than the profile's
-	default:
-		region, style = cmp.Or(region, activeProfile(context.Background()).Region, "us-east-1"), minio.BucketLookupPath
+// resolve returns the region and the addressing style for the endpoint's host. The region is empty if Amazon must be asked
+// for it.
+func (o *S3) resolve(host string) (region string, pathStyle bool, err error) {
+	// The name comes before the environment, because a regional endpoint serves no other region.
+	named := regionInName(host)
+	region = cmp.Or(o.Region, named, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+	// A bucket at Amazon may be in another region than the profile's.
+	if isOtherStore := named == "" && o.Endpoint != amazonEndpoint; isOtherStore {
+		region = cmp.Or(region, activeProfile(context.Background()).Region, defaultRegion)
+		pathStyle = true
 	}
 	switch addressing := cmp.Or(o.Addressing, "auto"); strings.ToLower(addressing) {
 	case "auto":
 	case "path":
-		style = minio.BucketLookupPath
+		pathStyle = true
 	case "virtual":
-		style = minio.BucketLookupDNS
+		pathStyle = false
 	default:
-		return "", 0, fmt.Errorf("invalid addressing %q: must be auto, path or virtual", addressing)
+		return "", false, fmt.Errorf("invalid addressing %q: must be auto, path or virtual", addressing)
 	}
-	return region, style, nil
+	return region, pathStyle, nil
 }

@@ -8,14 +8,16 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/minio/minio-go/v7"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 )
 
-// putOptions returns the options of an upload. Over plain HTTP the client would otherwise sign the body in chunks, which
-// Aliyun OSS rejects. The signature still covers the MD5 checksum.
-func putOptions() minio.PutObjectOptions {
-	return minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true, PartSize: partSize,
-		DisableContentSha256: true}
+const contentType = "application/octet-stream"
+
+// checksum returns the Content-MD5 header of a body.
+func checksum(body []byte) *string {
+	sum := md5.Sum(body)
+	return new(base64.StdEncoding.EncodeToString(sum[:]))
 }
 
 // upload writes an object. If the server supports that, an existing object is not replaced.
@@ -30,8 +32,9 @@ func (s *s3Store) upload(ctx context.Context, key string, r io.Reader, size int6
 	if int64(len(b)) != size {
 		return fmt.Errorf("read %d bytes from the source, expected %d", len(b), size)
 	}
-	return s.ifAbsent(ctx, putObject, func(ctx context.Context, o minio.PutObjectOptions) error {
-		_, err := s.client.PutObject(ctx, s.Bucket, key, bytes.NewReader(b), size, o)
+	return s.ifAbsent(ctx, putObject, func(client *s3.Client, condition ...requestOption) error {
+		_, err := client.PutObject(ctx, &s3.PutObjectInput{Bucket: &s.Bucket, Key: &key, Body: bytes.NewReader(b),
+			ContentType: new(contentType), ContentMD5: checksum(b)}, condition...)
 		return err
 	})
 }
@@ -39,43 +42,56 @@ func (s *s3Store) upload(ctx context.Context, key string, r io.Reader, size int6
 // uploadInParts makes the requests of a multipart upload itself. If the server rejects the condition, the last request can
 // then be repeated without reading r again.
 func (s *s3Store) uploadInParts(ctx context.Context, key string, r io.Reader, size int64) error {
-	var id string
-	err := s.ifAbsent(ctx, startUpload, func(ctx context.Context, o minio.PutObjectOptions) (err error) {
-		id, err = s.core.NewMultipartUpload(ctx, s.Bucket, key, o)
+	var started *s3.CreateMultipartUploadOutput
+	err := s.ifAbsent(ctx, startUpload, func(client *s3.Client, condition ...requestOption) (err error) {
+		request := &s3.CreateMultipartUploadInput{Bucket: &s.Bucket, Key: &key, ContentType: new(contentType)}
+		started, err = client.CreateMultipartUpload(ctx, request, condition...)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	parts, err := s.putParts(ctx, key, id, r, size)
+	parts, err := s.putParts(ctx, key, started.UploadId, r, size)
 	if err == nil {
-		err = s.ifAbsent(ctx, completeUpload, func(ctx context.Context, o minio.PutObjectOptions) error {
-			_, err := s.core.CompleteMultipartUpload(ctx, s.Bucket, key, id, parts, o)
+		err = s.ifAbsent(ctx, completeUpload, func(client *s3.Client, condition ...requestOption) error {
+			_, err := client.CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{Bucket: &s.Bucket, Key: &key,
+				UploadId: started.UploadId, MultipartUpload: &types.CompletedMultipartUpload{Parts: parts}}, condition...)
 			return err
 		})
 	}
 	if err != nil {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
-		defer cancel()
-		_ = s.core.AbortMultipartUpload(ctx, s.Bucket, key, id) // leftover parts only take up space
+		s.abort(ctx, key, started.UploadId)
 	}
 	return err
 }
 
-func (s *s3Store) putParts(ctx context.Context, key, id string, r io.Reader, size int64) (parts []minio.CompletePart, err error) {
+// abort deletes the parts of a failed upload, even if ctx has ended. It may fail, because leftover parts only take up space.
+func (s *s3Store) abort(ctx context.Context, key string, id *string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
+	defer cancel()
+	if client, err := s.client(ctx); err == nil {
+		_, _ = client.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &s.Bucket, Key: &key, UploadId: id})
+	}
+}
+
+func (s *s3Store) putParts(ctx context.Context, key string, id *string, r io.Reader, size int64) ([]types.CompletedPart, error) {
+	var parts []types.CompletedPart
 	buffer := make([]byte, partSize)
 	for done := int64(0); done < size; done += partSize {
-		b, number := buffer[:min(partSize, size-done)], len(parts)+1
+		b, number := buffer[:min(partSize, size-done)], int32(len(parts)+1)
 		if n, err := io.ReadFull(r, b); err != nil {
 			return nil, fmt.Errorf("read %d bytes from the source, expected %d: %w", done+int64(n), size, err)
 		}
-		sum := md5.Sum(b)
-		part, err := s.core.PutObjectPart(ctx, s.Bucket, key, id, number, bytes.NewReader(b), int64(len(b)),
-			minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(sum[:]), DisableContentSha256: true})
+		client, err := s.client(ctx) // the credentials may have been renewed since the last part
 		if err != nil {
 			return nil, err
 		}
-		parts = append(parts, minio.CompletePart{PartNumber: number, ETag: part.ETag})
+		part, err := client.UploadPart(ctx, &s3.UploadPartInput{Bucket: &s.Bucket, Key: &key, UploadId: id,
+			PartNumber: &number, Body: bytes.NewReader(b), ContentMD5: checksum(b)})
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, types.CompletedPart{PartNumber: &number, ETag: part.ETag})
 	}
 	// A source may report a failed verification only at its end.
 	extra, err := io.ReadAll(io.LimitReader(r, 1))
