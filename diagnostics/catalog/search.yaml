@@ -67,6 +67,9 @@ gap-truncated:
 gap-corrupt:
   en: "{messages:count|body|bodies} could not be decompressed."
   zh: "有 {messages:number} 个消息体无法解压。"
+gap-encoding:
+  en: "{messages:count|body is|bodies are} not in UTF-8, so only ASCII text can be found there. Declare the encoding with the setting log.bodyEncoding, such as gbk."
+  zh: "有 {messages:number} 个消息体不是 UTF-8 编码，其中只能找到 ASCII 文本。请用配置项 log.bodyEncoding 声明编码，例如 gbk。"
 gap-not-json:
   en: "The condition needs JSON or Protobuf with a schema, and could not be applied to {messages:count|body|bodies}{detail:if|detail}."
   zh: "条件要求消息体为 JSON 或已配置 Schema 的 Protobuf，有 {messages:number} 个消息体无法判断{detail:if|detail}。"
