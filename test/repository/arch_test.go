@@ -33,7 +33,7 @@ var allowed = map[string][]string{
 	"dashboards": {"dashboards/", "alerts/", "diagnostics/catalog", "broker/base/testenv"},
 	"ui": {"ui/", "alerts/", "diagnostics/", "tracing/trail", "broker/observe/inspect",
 		"broker/state/message", "broker/state/registry", "broker/state/audit", "broker/service/manage",
-		"broker/base/parse", "broker/base/bounded", "broker/base/fill", "broker/base/memory"},
+		"broker/base/parse", "broker/base/bounded", "broker/base/charset", "broker/base/fill", "broker/base/memory"},
 	"cmd": {"broker/", "tracing/", "diagnostics/", "alerts/", "ui/", "cmd/contrail/", "docs"},
 	"test": {"test/", "broker/", "tracing/engine/enginetest", "tracing/trail", "diagnostics/findings",
 		"diagnostics/ledger", "diagnostics/catalog", "alerts/engine"},

@@ -64,7 +64,7 @@ type SearchedRange struct {
 // SearchGap describes messages that a search did not cover.
 type SearchGap struct {
 	// unfinished, deleted, deleted-meanwhile, unreachable, unreadable, unconfirmed, lite-expired, lite-limit, pending, hidden,
-	// masked, truncated, corrupt, not-json or condition-failed; for a note, missing-field.
+	// masked, truncated, corrupt, encoding, not-json or condition-failed; for a note, missing-field.
 	Code     string `json:"code"`
 	Broker   string `json:"broker,omitempty"`   // the broker group, if the gap concerns only one
 	Messages int64  `json:"messages,omitempty"` // number of messages; absent if unknown
@@ -90,6 +90,7 @@ const (
 	GapMasked           = "masked"            // masked values were not searched
 	GapTruncated        = "truncated"         // a body expands beyond the limit
 	GapCorrupt          = "corrupt"           // a body cannot be decompressed
+	GapEncoding         = "encoding"          // a text body is neither in UTF-8 nor in the encoding that log.bodyEncoding declares
 	GapNotJSON          = "not-json"          // the condition needs fields, and a body cannot be parsed
 	GapConditionFailed  = "condition-failed"  // the condition failed, for example by comparing a string with a number
 	NoteMissingField    = "missing-field"     // not a gap: some messages lack a field of the condition

@@ -60,6 +60,6 @@ type ParseDefinitions struct {
 	File string `json:"file"` // the file in Base64, up to 8 MiB before encoding
 	// Name of the workbook's sheet to read; needed only if it is ambiguous.
 	Sheet string `json:"sheet,omitempty"`
-	// Encoding of a text file, such as utf-8, gbk or windows-1252; needed only if it is ambiguous.
+	// Encoding of a text file, such as gbk or windows-1252; by default UTF-8. A byte order mark overrides it.
 	Encoding string `json:"encoding,omitempty"`
 }

@@ -48,7 +48,7 @@ type KeyList struct {
 	// name or number, from 1, of the file's column that has the keys; by default it is detected
 	Column string `json:"column,omitempty"`
 	Sheet  string `json:"sheet,omitempty"` // name of the workbook's sheet that has the keys; needed only if several may
-	// Encoding of a text file, such as utf-8, gbk or windows-1252; needed only if it is ambiguous.
+	// Encoding of a text file, such as gbk or windows-1252; by default UTF-8. A byte order mark overrides it.
 	Encoding string `json:"encoding,omitempty"`
 	// The field of the business IDs in the list, or (key) for message keys. By default, the values that are not keys are looked up in
 	// the field that has most of them.

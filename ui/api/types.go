@@ -158,7 +158,7 @@ type Body struct {
 	Properties  map[string]string `json:"properties"`  // all message properties
 	Own         []string          `json:"own"`         // names of the user-defined properties
 	Error       string            `json:"error"`       // why the body could not be decompressed
-	// GBK if text was converted from that encoding or from GB18030; absent if the body is UTF-8 or binary.
+	// The encoding from which text was converted, such as GBK, as log.bodyEncoding declares it; absent if the body is UTF-8 or binary.
 	Encoding string `json:"encoding,omitempty"`
 	// The Protobuf message type from which text was converted to JSON; absent if the body was not converted.
 	ProtobufType string `json:"protobufType,omitempty"`

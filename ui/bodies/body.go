@@ -1,5 +1,5 @@
 // Package bodies interprets the bodies of stored messages. It decompresses them, classifies them as JSON, text or binary,
-// converts GBK to UTF-8, and converts Protobuf to JSON with the [Schema] that users have stored for a topic.
+// converts text to UTF-8, and converts Protobuf to JSON with the [Schema] that users have stored for a topic.
 //
 // Bodies come from producers and are not trusted, so each step has a size limit. The package starts no goroutines.
 package bodies
@@ -8,8 +8,8 @@ import (
 	"encoding/json"
 	"unicode/utf8"
 
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/ui/bodies/charset"
 )
 
 // MaxBytes limits the size of a decoded body. A compressed body can expand a thousandfold.
@@ -31,7 +31,7 @@ type Body struct {
 	// Kind is KindJSON only for a complete, valid JSON value, which may have been converted from Protobuf.
 	Kind string
 	Text []byte // the body as UTF-8; nil if Kind is KindBinary
-	// Encoding is charset.GBK if Text was converted from that encoding, and otherwise empty.
+	// Encoding is the name of the encoding from which Text was converted, or empty for UTF-8.
 	Encoding string
 
 	Type          string // the Protobuf message type from which Text was converted, if any
@@ -93,18 +93,12 @@ func isSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\r' || c == '\
 // Classify returns the kind of a decompressed body and, unless it is binary, its text as UTF-8. encoding is that of the body, or
 // empty for UTF-8.
 func Classify(plain []byte, truncated bool) (kind string, text []byte, encoding string) {
-	switch isGBK := charset.IsGBK(plain); {
-	case isGBK && truncated:
-		text, encoding = charset.FromGBK(charset.TrimPartialGBK(plain)), charset.GBK
-	case isGBK:
-		text, encoding = charset.FromGBK(plain), charset.GBK
-	case truncated:
-		text = charset.TrimPartialUTF8(plain)
-	default:
-		text = plain
+	text, from := charset.OfBodies().Body(plain, truncated)
+	if from != nil && from != charset.UTF8 {
+		encoding = from.Name
 	}
 	switch {
-	case !IsText(text):
+	case from == nil || HasControls(text):
 		return KindBinary, nil, ""
 	case !truncated && len(text) > 0 && json.Valid(text):
 		return KindJSON, text, encoding
@@ -113,16 +107,16 @@ func Classify(plain []byte, truncated bool) (kind string, text []byte, encoding 
 }
 
 // IsText reports whether b is UTF-8 without control characters other than tabs and line breaks.
-func IsText(b []byte) bool {
-	if !utf8.Valid(b) {
-		return false
-	}
+func IsText(b []byte) bool { return utf8.Valid(b) && !HasControls(b) }
+
+// HasControls reports whether b has control characters other than tabs and line breaks, as most binary formats do.
+func HasControls(b []byte) bool {
 	for _, c := range b {
 		if c < ' ' && !isSpace(c) {
-			return false
+			return true
 		}
 	}
-	return true
+	return false
 }
 
 // OriginTopic returns the topic to which the producer sent v. That differs from v's own topic for a scheduled message,

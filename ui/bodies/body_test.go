@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/charset/charsettest"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/bodies/bodiestest"
@@ -31,6 +32,10 @@ func TestTruncatedTextIsText(t *testing.T) {
 
 func TestGBK(t *testing.T) {
 	const whole = "[\"\xc1\xf5\xcf\xe9\x95\x34\xb2\x35\x95\x5c\"]" // from iconv; the last character ends in a backslash
+	if kind, _, _ := Classify([]byte(whole), false); kind != KindBinary {
+		t.Errorf("without a declaration, the body is %s", kind)
+	}
+	charsettest.DeclareBodies(t, "gbk")
 	b := new(Decoder).Decode(bodiestest.Message("orders", message.FlagCompressed, deflate([]byte(whole))), nil)
 	if b.Kind != KindJSON || b.Encoding != "GBK" || string(b.Text) != `["刘祥𠮷昞"]` || string(b.Plain) != whole {
 		t.Errorf("got %+v", b)

@@ -54,15 +54,21 @@ func TestReadKeys(t *testing.T) {
 		{"7,a-1\n8,b-2", "2", "a-1 b-2"},
 		{"n,ref\n7,a-1\n8,b-2", "2", "a-1 b-2"},
 		{"key,n\na-1,1\nkey,n\nb-2,2", "", "a-1 b-2"},
-		{"\xb6\xa9\xb5\xa5\xba\xc5\na-1\n", "", "a-1"},
-		{encode(t, simplifiedchinese.GBK, "订单ID\na-1\n"), "", "a-1"},
-		{encode(t, simplifiedchinese.GBK, "快递单号\n风控-1\n"), "", "风控-1"},
-		{encode(t, simplifiedchinese.GBK, "单据编号\na-1\n"), "", "a-1"},
 		{keysWorkbook(t), "", "a-1 b-2"},
 	} {
 		got, err := ReadKeys(File{Data: []byte(c.file)}, c.column, 10)
 		if err != nil || !slices.Equal(got.Keys, strings.Fields(c.want)) {
 			t.Errorf("%.60q: got %q, %v, want %q", c.file, got.Keys, err, c.want)
+		}
+	}
+}
+
+func TestReadKeysInGBK(t *testing.T) {
+	for text, want := range map[string]string{"订单号\na-1\n": "a-1", "订单ID\na-1\n": "a-1", "快递单号\n风控-1\n": "风控-1",
+		"单据编号\na-1\n": "a-1"} {
+		got, err := ReadKeys(File{Data: []byte(encode(t, simplifiedchinese.GBK, text)), Encoding: "gbk"}, "", 10)
+		if err != nil || !slices.Equal(got.Keys, []string{want}) {
+			t.Errorf("%q: got %q, %v, want %q", text, got.Keys, err, want)
 		}
 	}
 }

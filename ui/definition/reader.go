@@ -15,7 +15,7 @@ import (
 type File struct {
 	Data     []byte
 	Sheet    string // name of a workbook's sheet; detected if empty
-	Encoding string // of a text file, such as gbk or windows-1252; detected if empty
+	Encoding string // of a text file, such as gbk or windows-1252; UTF-8 if empty
 }
 
 // A ChoiceError reports that a file can be read only after the user has chosen its sheet or encoding.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -25,23 +24,23 @@ func optionsOf(err error, field string) map[string]string {
 	return options
 }
 
-// Both kinds of table recognize an encoding or offer it, and never read the file as another.
+// Both kinds of table read UTF-8, offer any other encoding, and never read the file as another.
 func TestEncodings(t *testing.T) {
-	for name, c := range map[string]struct{ detected, asked string }{
-		"utf-8":        {"平台 café Büro Łódź Київ заказ 5μs £5 à 주문 ✓ 🙂", "да"},
-		"gbk":          {"平台 支付 系统 订单中心 运营", "目录"},
-		"windows-1252": {"Büro Bestätigungen–shop’s Größe café ação 5€", "crème"},
-		"windows-1250": {"", "účet Płatności"},
-		"windows-1251": {"", "заказы"},
-		"windows-1254": {"", "satış"},
-		"shift_jis":    {"", "決済チーム"},
-		"euc-kr":       {"", "주문"},
-		"big5":         {"", "訂單"},
+	for name, words := range map[string]string{
+		"utf-8":        "平台 café Büro Łódź Київ заказ 5μs £5 à 주문 ✓ 🙂 да",
+		"gbk":          "支付 订单中心 运营",
+		"windows-1252": "Büro Bestätigungen–shop’s Größe café ação à5€ crème",
+		"windows-1250": "účet Płatności",
+		"windows-1251": "заказы",
+		"windows-1254": "satış",
+		"shift_jis":    "決済チーム",
+		"euc-kr":       "주문",
+		"big5":         "訂單",
 	} {
 		e, _ := htmlindex.Get(name)
-		for word := range strings.FieldsSeq(c.detected + " " + c.asked) {
+		for word := range strings.FieldsSeq(words) {
 			file := File{Data: []byte(encode(t, e, "name;team\r\na-1;"+word+"\r\n"))}
-			if slices.Contains(strings.Fields(c.asked), word) {
+			if name != "utf-8" {
 				_, tableErr := ReadTable[api.TopicDefinition](file)
 				_, keysErr := ReadKeys(file, "team", 10)
 				if optionsOf(tableErr, api.ChooseEncoding)[name] != word || optionsOf(keysErr, api.ChooseEncoding)[name] != word {
@@ -55,6 +54,12 @@ func TestEncodings(t *testing.T) {
 			if got, err := ReadKeys(file, "team", 10); err != nil || got.Keys[0] != word {
 				t.Errorf("%s in %s: got %q, %v", word, name, got.Keys, err)
 			}
+		}
+	}
+	for _, word := range []string{"平台", "系统", "目录"} { // in GBK, each is valid UTF-8 too
+		e, _ := htmlindex.Get("gbk")
+		if text, err := (File{Data: []byte(encode(t, e, word)), Encoding: "gbk"}).Text(); text != word {
+			t.Errorf("%s: got %q, %v", word, text, err)
 		}
 	}
 	for _, f := range []File{{Data: []byte("a"), Encoding: "ansi"}, {Data: []byte("B\xfcro"), Encoding: "utf-8"}, {Data: []byte("café caf\xe9")}} {

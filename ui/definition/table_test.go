@@ -75,7 +75,8 @@ func TestReadTableAsPeopleSaveIt(t *testing.T) {
 		"XLSX": workbook(t, `<row r="4"><c r="B4" t="s"><v>4</v></c><c r="C4"><f>4*4</f><v>16</v></c>`+
 			`<c r="E4" t="s"><v>5</v></c><c r="F4" t="s"><v>6</v></c></row><row r="9"><c r="B9" s="1"/></row>`),
 	} {
-		got, err := ReadTable[api.TopicDefinition](File{Data: []byte(file)})
+		declared := map[string]string{"GBK": "gbk"}[name]
+		got, err := ReadTable[api.TopicDefinition](File{Data: []byte(file), Encoding: declared})
 		if err != nil || !reflect.DeepEqual(got.Definitions, want) || len(got.Ignored) != 0 {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/charset/charsettest"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/broker/state/registry"
@@ -73,6 +74,12 @@ func TestBodies(t *testing.T) {
 // The bodies were encoded with iconv.
 func TestGBKBodies(t *testing.T) {
 	rs := rules(t, Spec{Fields: []string{"手机", "谢谢", "email"}})
+	for body, want := range map[string]string{"{\"\xca\xd6\xbb\xfa\":\"S\"}": "", "{\"\xd0\xbb\xd0\xbb\":\"S\"}": `{"谢谢":"***"}`} {
+		if v := rs.Apply(stored("orders", body), nil); string(v.Body()) != want {
+			t.Errorf("%q without a declaration: got %q, want %q", body, v.Body(), want)
+		}
+	}
+	charsettest.DeclareBodies(t, "gbk")
 	for body, want := range map[string]string{
 		"{\"\xca\xd6\xbb\xfa\":\"S\",\"a\":\"\xd5\xc5\xc8\xfd\"}": `{"手机":"***","a":"张三"}`,
 		// The second byte of 昞 is a backslash.

@@ -2,13 +2,15 @@ package masking
 
 import (
 	"bytes"
+	"encoding/json"
 	"slices"
 	"strings"
+	"unicode"
 
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/ui/bodies"
-	"github.com/contrailmq/contrail/ui/bodies/charset"
 )
 
 // States of a masked copy's body.
@@ -104,14 +106,20 @@ func (r *Rule) MaskBody(v message.View, schema *bodies.Schema, matched func(fiel
 	if b.Kind != bodies.KindJSON || text[0] != '{' && text[0] != '[' {
 		return nil
 	}
-	// A short text in GBK can pass for UTF-8, in which a Chinese field name would not match its rule.
-	if b.Encoding == "" && b.Type == "" && charset.MayBeGBK(text) {
-		if other := charset.FromGBK(text); r.countMatches(other) > r.countMatches(text) {
+	// A short text in GBK can pass for UTF-8, in which a Chinese field name would not match its rule. That must not reveal the
+	// field, whether or not the encoding was declared.
+	if b.Encoding == "" && b.Type == "" && slices.ContainsFunc(r.Fields, hasChinese) {
+		other, valid := charset.GBK.Decode(text, false)
+		if valid && json.Valid(other) && r.countMatches(other) > r.countMatches(text) {
 			text = other
 		}
 	}
 	masked, _ := (&jsonMasker{paths: r.paths, matched: matched}).value(nil, text)
 	return masked
+}
+
+func hasChinese(name string) bool {
+	return strings.ContainsFunc(name, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 }
 
 // countMatches returns how often the rule's fields occur in a valid JSON text.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/charset/charsettest"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -89,6 +90,7 @@ func TestExportBodies(t *testing.T) {
 	}
 	asZlib := func(w io.Writer) io.WriteCloser { return zlib.NewWriter(w) }
 	asGzip := func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) }
+	charsettest.DeclareBodies(t, "gbk")
 	for name, c := range map[string]struct {
 		sysFlag                      int32
 		stored, format, want, saying string

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/charset/charsettest"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/api"
@@ -54,6 +55,7 @@ func TestTopicTail(t *testing.T) {
 		last.Messages[1].Text != strings.Repeat("ü", messages.TailTextBytes/2) || len(last.Messages[0].ID) != 32 {
 		t.Errorf("%+v", last)
 	}
+	charsettest.DeclareBodies(t, "gbk")
 	// The preview of this GBK body ends in the middle of a character.
 	c.broker.store(147, 47, 0, []byte("a"+strings.Repeat("\xd5\xc5", messages.TailTextBytes)))
 	c.broker.topics["orders"] = inspect.Topic{Name: "orders", Queues: []inspect.Queue{{Broker: "broker-a", Max: 48}}}

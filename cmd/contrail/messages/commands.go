@@ -133,7 +133,7 @@ func ConsumeCommand() *cobra.Command {
 		Use: "consume TOPIC", Args: topicAnd(0),
 		Short: "Print a topic's messages, and with --follow wait for new ones",
 		Long: "Print the messages in all queues of a topic, in the order in which they were stored. This does not affect any consumer group.\n\n" + "With --group, the command consumes on behalf of that group: it acknowledges the messages that it prints, so the group's other consumers do not receive them. With --group and --tag, the group permanently skips all other messages. Without --follow, it exits after one second with no messages. The command does not register as a consumer, so the group still counts as offline. With --follow, it continues after a leader fails.\n\n" + "Directives for --format: " + FormatHelp +
-			". On a terminal, control characters are escaped, a GBK body is decoded, and a binary body is replaced by its size.",
+			". On a terminal, control characters are escaped, and a body that is neither in UTF-8 nor in --encoding is replaced by its size.",
 		Example: "  contrail consume orders --follow\n  contrail consume orders --from -10 --format '%T %k %t %b\\n'\n  contrail consume orders --from 15:04 --key order-8841 --output json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var err error
@@ -159,6 +159,7 @@ func ConsumeCommand() *cobra.Command {
 	f.StringVar(&r.Key, "key", "", "only messages with this key")
 	f.StringVar(&r.Group, "group", "", "consume on behalf of this consumer group, and acknowledge what is printed")
 	f.StringVar(&r.Format, "format", `%b\n`, "format of each message")
+	f.StringVar(&r.Encoding, "encoding", "", "on a terminal, the encoding of bodies that are not UTF-8, such as gbk")
 	f.StringVar(&output, "output", "text",
 		"output format: text, or json for one JSON object per line with binary bodies in Base64")
 	return c

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/base/platform"
 	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
@@ -22,6 +23,7 @@ type Consume struct {
 	Group    string // if empty, messages are read without being consumed
 	Tag, Key string
 	Format   string
+	Encoding string // of the bodies that are not UTF-8
 	JSON     bool
 	Follow   bool
 	Count    int // maximum messages to print; 0 means no limit
@@ -37,6 +39,10 @@ func (c *Consume) Run(ctx context.Context) error {
 	from, err := client.ParseStart(c.From, time.Now())
 	if err != nil {
 		return fmt.Errorf("--from %q: %w", c.From, err)
+	}
+	p.encoding, err = charset.Lookup(c.Encoding)
+	if err != nil {
+		return fmt.Errorf("--encoding: %w", err)
 	}
 	if !c.JSON {
 		p.parts, err = parseFormat(c.Format)

@@ -12,11 +12,11 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
-	"github.com/contrailmq/contrail/ui/bodies/charset"
 )
 
 // FormatHelp lists the directives that --format accepts.
@@ -26,8 +26,9 @@ const FormatHelp = `%b body, %k keys, %t tag, %i message ID, %T store time, %g b
 type printer struct {
 	out      io.Writer
 	warnings io.Writer
-	parts    []formatPart // parsed format; nil means JSON lines
-	terminal bool         // out is a terminal, so control characters are escaped
+	parts    []formatPart      // parsed format; nil means JSON lines
+	terminal bool              // out is a terminal, so control characters are escaped
+	encoding *charset.Encoding // of the bodies that are not UTF-8, for a terminal
 	inflater message.Inflater
 	buf      []byte
 }
@@ -105,9 +106,10 @@ func (p *printer) appendPart(b []byte, at formatPart, m *client.Message, body []
 	switch at.field {
 	case 'b':
 		value = body
-		if p.terminal && charset.IsGBK(body) {
-			value = charset.FromGBK(body)
-		} else if p.terminal && !readable(body) {
+		if p.terminal {
+			value, _ = p.encoding.Body(body, false)
+		}
+		if p.terminal && !readable(value) {
 			return fmt.Appendf(b, "(binary, %s)", format.Plural(len(body), "byte"))
 		}
 	case 'k':

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
@@ -35,7 +36,9 @@ func TestPrintGBK(t *testing.T) {
 	const body = "\xd5\xc5\xc8\xfd" // from iconv
 	v := message.View(message.Append(nil, &message.Draft{Topic: []byte("orders"), Body: []byte(body)}))
 	onlyBody := []formatPart{{field: 'b'}}
-	for want, p := range map[string]*printer{"张三": {parts: onlyBody, terminal: true}, body: {parts: onlyBody},
+	for want, p := range map[string]*printer{"张三": {parts: onlyBody, terminal: true, encoding: charset.GBK},
+		"(binary, 4 bytes)":       {parts: onlyBody, terminal: true, encoding: charset.UTF8},
+		body:                      {parts: onlyBody, encoding: charset.GBK},
 		`"bodyBase64":"1cXI/Q=="`: {terminal: true}} {
 		var out strings.Builder
 		p.out = &out

@@ -39,7 +39,7 @@ func (c *messageClient) grepCommand() *cobra.Command {
 		Use: "grep TOPIC [TEXT]", Short: "Search inside the bodies of a topic's messages, newest first", Args: cobra.RangeArgs(1, 2),
 		Long: "Search inside the bodies of a topic's messages, newest first, for text, a condition or both. Matches go to " +
 			"standard output, and what was and was not searched to standard error. The command fails if nothing matches.\n\n" +
-			"Bodies are decompressed, and text is also found in GBK or if JSON has escaped it. " +
+			"Bodies are decompressed, and text is also found if JSON has escaped it, or in the encoding that log.bodyEncoding declares. " +
 			"In a condition, body is the parsed JSON or " +
 			"Protobuf, text is the body as a string, and keys is a list. Types matter: body.id == 42 does not match \"42\". The " +
 			"output counts the messages that lack a field of the condition, which reveals a misspelled name. A condition is " +

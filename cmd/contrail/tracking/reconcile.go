@@ -43,8 +43,8 @@ func ReconcileCommand() *cobra.Command {
 		Use: "reconcile", Args: cli.ArgsFromUse,
 		Short: "Account for every message of a topic in a consumer group, or for a list of keys",
 		Long: "Account for every message of a topic in a consumer group, or for a list of keys.\n\n" +
-			"A text file of keys can be in UTF-8, UTF-16, GBK or Windows-1252. If the encoding or a workbook's sheet is " +
-			"ambiguous, the command asks for --encoding or --sheet.\n\n" +
+			"If a text file of keys is not in UTF-8 and has no byte order mark, pass --encoding. If a workbook's sheet is " +
+			"ambiguous, the command asks for --sheet.\n\n" +
 			"In a table, the column is found by a header such as key, order " +
 			"id or 订单号. A cell is read as the spreadsheet displays it. A number that the spreadsheet may have rounded, a date, " +
 			"an error or an uncalculated formula is rejected, so format the column as text before you paste keys into it. " +
@@ -68,7 +68,7 @@ func ReconcileCommand() *cobra.Command {
 	x.Flags().StringVar(&f.column, "column", "", "name or number of the column of --keys that has the keys (default detected)")
 	x.Flags().StringVar(&f.field, "field", "", `field whose business IDs --keys has, such as orderSn, or "key" (default the one that matches most)`)
 	x.Flags().StringVar(&f.sheet, "sheet", "", "name of the sheet of --keys that has the keys (default detected)")
-	x.Flags().StringVar(&f.encoding, "encoding", "", "encoding of --keys, such as utf-8, gbk or windows-1252 (default detected)")
+	x.Flags().StringVar(&f.encoding, "encoding", "", "encoding of --keys, such as gbk or windows-1252 (default utf-8)")
 	x.Flags().StringVar(&f.file, "file", "", "write all messages or keys to this file; - means standard output")
 	x.Flags().StringVar(&f.format, "format", "", "csv, jsonl or xlsx (default the file's extension, or csv)")
 	return x

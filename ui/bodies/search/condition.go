@@ -15,6 +15,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/interpreter"
 
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/bodies"
 )
@@ -58,9 +59,9 @@ func compileCondition(source string) (cel.Program, error) {
 
 // A subject provides one message's variables to a condition. It computes only those that the condition uses.
 type subject struct {
-	v    message.View
-	body *bodies.Body
-	hint encodingHint
+	v        message.View
+	body     *bodies.Body
+	encoding *charset.Encoding
 
 	values   map[string]any
 	usedBody bool // whether the condition used the body or its text
@@ -79,11 +80,11 @@ func (s *subject) ResolveName(name string) (any, bool) {
 	switch run := s.v.Properties(); name {
 	case "body":
 		s.usedBody = true
-		if value, ok = parseJSON(s.hint.text(s.body)); !ok || s.body.Truncated || s.body.Err != nil {
+		if value, ok = parseJSON(textOf(s.body, s.encoding)); !ok || s.body.Truncated || s.body.Err != nil {
 			s.notJSON, value = true, types.NewErr("the body is not JSON")
 		}
 	case "text":
-		s.usedBody, value = true, strings.ToValidUTF8(string(s.hint.text(s.body)), "\uFFFD")
+		s.usedBody, value = true, strings.ToValidUTF8(string(textOf(s.body, s.encoding)), "\uFFFD")
 	case "properties":
 		value = message.PropertyMap(run)
 	case "tag":

@@ -9,8 +9,8 @@ import (
 )
 
 // messageGaps lists the gaps that are counted for each message, in the order in which they are reported.
-var messageGaps = []string{api.GapHidden, api.GapMasked, api.GapCorrupt, api.GapTruncated, api.GapNotJSON,
-	api.GapConditionFailed}
+var messageGaps = []string{api.GapHidden, api.GapMasked, api.GapCorrupt, api.GapTruncated, api.GapEncoding,
+	api.GapNotJSON, api.GapConditionFailed}
 
 // state returns the next line of the response, with the matches since the previous one. Its texts are not rendered yet.
 func (s *Scan) state(done bool, stoppedBy string) *api.BodySearch {

@@ -1,16 +1,18 @@
 package search
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"cel.dev/cel-go/cel"
 
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/bodies"
-	"github.com/contrailmq/contrail/ui/bodies/charset"
 )
 
 // A Query says which messages to find. A message must contain Text and meet Condition, if they are not empty.
@@ -22,10 +24,11 @@ type Query struct {
 
 // A Matcher applies a Query to messages. It is not safe for concurrent use.
 type Matcher struct {
-	finder    *finder     // nil without text
-	condition cel.Program // nil without a condition
-	// Hints from the text and from the condition.
-	textHint, conditionHint encodingHint
+	finder                        *finder           // nil without text
+	condition                     cel.Program       // nil without a condition
+	encoding                      *charset.Encoding // of the bodies that are not UTF-8
+	encoded                       []byte            // the query's text in that encoding, or nil if that makes no difference
+	textIsASCII, conditionIsASCII bool
 
 	decoder bodies.Decoder
 	body    bodies.Body // of the current message
@@ -34,15 +37,22 @@ type Matcher struct {
 
 // NewMatcher compiles a query. It fails if the condition is invalid.
 func NewMatcher(q Query) (m *Matcher, err error) {
-	m = &Matcher{values: map[string]any{}, textHint: newEncodingHint(q.Text), conditionHint: newEncodingHint(q.Condition)}
+	m = &Matcher{values: map[string]any{}, encoding: charset.OfBodies()}
 	if q.Text != "" {
 		m.finder = newFinder(q.Text, q.MatchCase)
+	}
+	m.textIsASCII = isASCII(q.Text)
+	m.conditionIsASCII = isASCII(q.Condition)
+	if !m.textIsASCII && m.encoding != charset.UTF8 {
+		m.encoded = m.encoding.Encode(q.Text)
 	}
 	if strings.TrimSpace(q.Condition) != "" {
 		m.condition, err = compileCondition(q.Condition)
 	}
 	return m, err
 }
+
+func isASCII(text string) bool { return utf8.RuneCountInString(text) == len(text) }
 
 // A verdict is the result of applying a query to one message.
 type verdict struct {
@@ -67,17 +77,28 @@ func (m *Matcher) match(ctx context.Context, v message.View, schema *bodies.Sche
 		size = len(m.finder.text)
 		if in, at = m.find(b); at < 0 {
 			out.gap = bodyGap(b)
+			if out.gap == "" && !m.textIsASCII && m.hasUnknownEncoding(b) {
+				out.gap = api.GapEncoding
+			}
 			return out
 		}
 	}
+	readAs := m.encoding
 	if m.condition != nil {
 		out.work *= conditionWork
-		if out.matches, out.gap, out.detail = m.meetsCondition(ctx, v); !out.matches {
+		out.matches, out.gap, out.detail = m.meetsCondition(ctx, v, readAs)
+		// As for a text, ASCII in the stored bytes counts even if the declared encoding takes it for half a character.
+		if !out.matches && m.conditionIsASCII && readAs != charset.UTF8 && !utf8.Valid(b.Plain) {
+			readAs = charset.UTF8
+			out.matches, _, _ = m.meetsCondition(ctx, v, readAs)
+		}
+		if !out.matches {
 			return out
 		}
+		out.gap, out.detail = "", ""
 	}
 	if m.finder == nil {
-		in = m.conditionHint.text(b)
+		in = textOf(b, readAs)
 	}
 	out.matches, out.excerpt = true, excerpt(in, at, size)
 	return out
@@ -92,32 +113,60 @@ func (m *Matcher) find(b *bodies.Body) (in []byte, at int) {
 		}
 		return in, at
 	}
-	// A match is looked up again in a GBK body, so that its excerpt is readable.
-	worthConverting := at >= 0 || m.textHint.mayFindInGBK(b.Plain)
-	isGBK := worthConverting && m.textHint.isGBK(b.Plain)
-	if isGBK {
-		if inGBK, atInGBK := m.finder.find(charset.FromGBK(b.Plain)); atInGBK >= 0 {
-			return inGBK, atInGBK
-		}
-		// The encoding is only a guess: UTF-8 with a cut character can be valid GBK too. A match in the plain bytes therefore counts,
-		// although it may start in the middle of a GBK character.
-		in, at = m.finder.find(b.Plain)
+	if !m.shouldConvert(b.Plain, at >= 0) {
+		return in, at
 	}
-	if at < 0 && m.textHint.mayFindInWestern(b.Plain, isGBK) {
-		return m.finder.find(charset.FromWestern(b.Plain))
+	converted, _ := m.encoding.Decode(b.Plain, b.Truncated) // a binary body can contain text too
+	if in, at = m.finder.find(converted); at >= 0 {
+		return in, at
 	}
-	return in, at
+	// A match in the stored bytes always counts, although it may start in the middle of a character.
+	return m.finder.find(b.Plain)
 }
 
-func (m *Matcher) meetsCondition(ctx context.Context, v message.View) (ok bool, gap, detail string) {
+// shouldConvert reports whether to search a body in the declared encoding too. found says whether its bytes have the text.
+func (m *Matcher) shouldConvert(body []byte, found bool) bool {
+	switch {
+	case m.encoding == charset.UTF8:
+		return false
+	case found: // only to make the excerpt readable
+		return !utf8.Valid(body)
+	case m.textIsASCII:
+		return false
+	}
+	// A short text can be valid UTF-8 by chance: 平台 in GBK is U+01BD U+0328.
+	return !utf8.Valid(body) || m.encoded != nil && bytes.Contains(body, m.encoded)
+}
+
+// hasUnknownEncoding reports whether a body looks like text, but is neither in UTF-8 nor in the declared encoding.
+func (m *Matcher) hasUnknownEncoding(b *bodies.Body) bool {
+	if b.Type != "" {
+		return false
+	}
+	_, from := m.encoding.Body(b.Plain, b.Truncated)
+	return from == nil && !bodies.HasControls(b.Plain)
+}
+
+// textOf returns the JSON form of a Protobuf body, a text in UTF-8, and any other body as it is.
+func textOf(b *bodies.Body, declared *charset.Encoding) []byte {
+	if b.Type != "" {
+		return b.Text
+	}
+	text, _ := declared.Body(b.Plain, b.Truncated)
+	return text
+}
+
+func (m *Matcher) meetsCondition(ctx context.Context, v message.View, readAs *charset.Encoding) (ok bool, gap, detail string) {
 	clear(m.values)
-	s := subject{v: v, body: &m.body, hint: m.conditionHint, values: m.values}
+	s := subject{v: v, body: &m.body, encoding: readAs, values: m.values}
 	ok, err := evaluate(ctx, m.condition, &s)
 	switch {
 	case ok:
 		return true, "", ""
 	case s.usedBody && bodyGap(s.body) != "":
 		return false, bodyGap(s.body), ""
+	case s.usedBody && m.hasUnknownEncoding(s.body):
+		return false, api.GapEncoding, ""
 	case err == nil:
 		return false, "", ""
 	case s.notJSON && s.body.SchemaErr != nil:

@@ -15,6 +15,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/contrailmq/contrail/broker/base/charset/charsettest"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -106,10 +107,12 @@ func TestInvalidConditions(t *testing.T) {
 }
 
 // Text is found in any letter case and however a JSON encoder has escaped it, and its excerpt is valid.
+// Text is found wherever a body has its bytes, whatever precedes it and whichever encoding is declared.
 func FuzzFind(f *testing.F) {
 	f.Add("before \\u", "<Zü\"rich>\u2028@[`{", "\\ud83d 订单\xff")
 	f.Add("0", "Zü", "\\ud83d 订\xe5\x8dd ")
 	f.Add("订\xe5\x8d", "so-1001", "")
+	f.Add("\xd5\xc5\x81", "A-1", "") // in GBK, the A is the second byte of a character
 	f.Fuzz(func(t *testing.T, before, text, after string) {
 		if text == "" || !utf8.ValidString(text) {
 			return
@@ -121,10 +124,13 @@ func FuzzFind(f *testing.F) {
 			}
 			return r
 		}, text)
-		for _, body := range []string{before + " " + string(quoted) + after, before + upper + after} {
-			got := matcher(t, Query{Text: text}).match(t.Context(), plain(body), nil)
-			if e := got.excerpt; !got.matches || !utf8.ValidString(e.Before+e.Match+e.After) {
-				t.Errorf("%q in %q: got %+v", text, body, got)
+		for _, encoding := range []string{"", "gbk", "windows-1252"} {
+			charsettest.DeclareBodies(t, encoding)
+			for _, body := range []string{before + " " + string(quoted) + after, before + upper + after} {
+				got := matcher(t, Query{Text: text}).match(t.Context(), plain(body), nil)
+				if e := got.excerpt; !got.matches || !utf8.ValidString(e.Before+e.Match+e.After) {
+					t.Errorf("%q in %q, with the encoding %q: got %+v", text, body, encoding, got)
+				}
 			}
 		}
 	})

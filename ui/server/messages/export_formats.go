@@ -11,7 +11,6 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/bodies"
-	"github.com/contrailmq/contrail/ui/bodies/charset"
 	"github.com/contrailmq/contrail/ui/masking"
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/xlsx"
@@ -205,11 +204,11 @@ func bodyOf(v message.View) exportedBody {
 	case masking.BodyFields:
 		return exportedBody{string(body), "text", "fields are masked"}
 	}
-	if note == "" && bodies.IsText(body) {
-		return exportedBody{text: string(body), encoding: "text"}
-	}
-	if note == "" && charset.IsGBK(body) {
-		return exportedBody{string(charset.FromGBK(body)), "text", "converted from GBK"}
+	if kind, text, from := bodies.Classify(body, false); note == "" && kind != bodies.KindBinary {
+		if from != "" {
+			note = "converted from " + from
+		}
+		return exportedBody{string(text), "text", note}
 	}
 	return exportedBody{base64.StdEncoding.EncodeToString(body), "base64", note}
 }

@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"golang.org/x/text/encoding/simplifiedchinese"
+
+	"github.com/contrailmq/contrail/broker/base/charset/charsettest"
 )
 
 func TestGBKCharacterDoesNotEscapeAQuote(t *testing.T) {
+	charsettest.DeclareBodies(t, "gbk")
 	var s Scanner
 	for body, want := range map[string]string{
 		`{"name":"王昞","orderId":"A17"}`:                     "orderId=A17",
@@ -44,6 +47,10 @@ func TestEscapesInOtherEncodingsAreKept(t *testing.T) {
 func TestChineseNamesInGBK(t *testing.T) {
 	const orderNumber, phoneNumber = "\xb6\xa9\xb5\xa5\xba\xc5", "\xca\xd6\xbb\xfa\xba\xc5"
 	body := `{"` + phoneNumber + `":"A99","` + orderNumber + `":"A17"}`
+	if r := new(Scanner).Scan(stored(body, 0), Auto); r.State != Unreadable {
+		t.Errorf("without a declaration: got %q, %s", pairs(r), r.State)
+	}
+	charsettest.DeclareBodies(t, "gbk")
 	if r := new(Scanner).Scan(stored(body, 0), Auto); pairs(r) != "订单号=A17" || r.State != Complete {
 		t.Errorf("got %q, %s", pairs(r), r.State)
 	}

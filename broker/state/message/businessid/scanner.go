@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
@@ -63,7 +64,6 @@ type Scanner struct {
 	properties map[string]*field // by name
 	// Buffers for unescaped text, one for each level of JSON in a string.
 	names, strings [maxEmbedded][]byte
-	gbk            []byte // see withoutGBKBackslashes
 	proto          protoState
 
 	// The state of the current message.
@@ -114,15 +114,20 @@ const headBytes = 64
 func (s *Scanner) scanBody(body []byte, truncated bool) {
 	text := bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\ufeff")))
 	head := text[:min(len(text), headBytes)]
+	if len(text) == 0 {
+		return
+	}
+	var encoding *charset.Encoding // nil if the body is binary or its encoding is unknown
+	if isText(head) {
+		text, encoding = charset.OfBodies().Body(text, truncated)
+	}
 	hasFields, inProperties := false, len(s.result.IDs)
 	switch {
-	case len(text) == 0:
-		return
-	case !isText(head):
+	case !isText(head) || len(text) == 0:
 	case text[0] == '<':
-		hasFields = s.scanXML(withUTF8Names(text))
+		hasFields = s.scanXML(text)
 	case bytes.ContainsAny(head, "{[=:"):
-		hasFields = s.scanText(s.withoutGBKBackslashes(withUTF8Names(text)), truncated, 0)
+		hasFields = s.scanText(text, truncated, 0)
 	}
 	isJSON := hasFields && (text[0] == '{' || text[0] == '[')
 	s.result.Irregular = s.result.Irregular || !isJSON || truncated
@@ -135,6 +140,8 @@ func (s *Scanner) scanBody(body []byte, truncated bool) {
 			s.result.State = Unreadable
 		}
 	case !hasFields:
+		s.result.State = Unreadable
+	case s.result.State == Complete && encoding == nil: // a name may be illegible, or half a character may escape a quote
 		s.result.State = Unreadable
 	case s.result.State == Complete && !hasOnlyFields(text, hasIDs):
 		s.result.State = Unreadable

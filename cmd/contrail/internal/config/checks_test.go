@@ -23,6 +23,7 @@ func TestCheckErrors(t *testing.T) {
 		"memoryBytes: 1":                             "memoryBytes 1: must be at least 268435456",
 		"trail: {memoryBytes: 1}":                    "trail.memoryBytes 1: must be at least 536870912",
 		"log: {maxMessageBytes: 5}":                  "log.maxMessageBytes 5: must be between 1024",
+		"log: {bodyEncoding: ansi}":                  `log.bodyEncoding: unknown encoding "ansi"`,
 		"log: {pullMessages: 500}":                   "log.pullMessages 500: must be between 1 and 160",
 		"log: {segmentBytes: 1}":                     "log.segmentBytes 1: must be between 33554432",
 		"log: {keepFor: 3 moons}":                    `line 1: log.keepFor: "3 moons" is not a duration such as 72h, 3d or 90s`,

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/base/hostport"
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/base/release"
@@ -103,6 +104,8 @@ type Config struct {
 		// CreateOnLookup creates a topic when a client asks for its route.
 		CreateOnLookup bool `yaml:"createOnLookup"`
 		TraceTopic     bool `yaml:"traceTopic"`
+		// BodyEncoding is the encoding of the text bodies that are not UTF-8, such as gbk.
+		BodyEncoding string `yaml:"bodyEncoding"`
 	} `yaml:"log"`
 
 	Timers Timers `yaml:"timers"`
@@ -222,6 +225,9 @@ func (c *Config) Check() error {
 	}
 	if n := c.Log.PullMessages; n < 1 || n > service.PullMessagesMax {
 		return fmt.Errorf("invalid log.pullMessages %d: must be between 1 and %d", n, service.PullMessagesMax)
+	}
+	if _, err := charset.Lookup(c.Log.BodyEncoding); err != nil {
+		return fmt.Errorf("log.bodyEncoding: %w", err)
 	}
 	if n := c.Log.SegmentBytes; n < 32<<20 || n > 1<<30 {
 		return fmt.Errorf("invalid log.segmentBytes %d: must be between %d and %d", n, 32<<20, 1<<30)

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/contrailmq/contrail/alerts/source"
+	"github.com/contrailmq/contrail/broker/base/charset"
 	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/base/nodetls"
 	"github.com/contrailmq/contrail/broker/base/release"
@@ -156,6 +157,11 @@ func newNode(c config.Config, log *slog.Logger) *node {
 
 // start starts the parts that the node's roles need.
 func (n *node) start(ctx context.Context) error {
+	bodyEncoding, err := charset.Lookup(n.conf.Log.BodyEncoding)
+	if err != nil {
+		return err
+	}
+	charset.DeclareBodies(bodyEncoding)
 	if n.conf.Replication.On() {
 		if err := n.conf.Replication.LoadKeys(); err != nil {
 			return err
