@@ -49,7 +49,8 @@ func TestScheduleCommands(t *testing.T) {
 		t.Errorf("again: %v", err)
 	}
 	for args, want := range map[string]string{"list --output xml": "must be text or json",
-		"list --limit 1001": "between 0 and 1000", "list --groups x": `broker group "x"`} {
+		"list --limit 1001": "between 0 and 1000", "list --broker-group x": `broker group "x"`,
+		"list --groups x": `broker group "x"`} {
 		if _, err := run(strings.Fields(args)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", args, err, want)
 		}
@@ -230,7 +231,8 @@ func TestCreateExisting(t *testing.T) {
 	for _, name := range []string{"TOOLS_CONSUMER", "%RETRY%billing"} {
 		run("is reserved", "group create "+name)
 	}
-	run("has 121 bytes", "group create "+strings.Repeat("g", 121))
+	run("invalid name of 121 bytes", "group create "+strings.Repeat("g", 121))
+	run("topic %RETRY%billing is in broker-a: NORMAL, 1 queue", "topic create %RETRY%billing --queues 1")
 	run("TOPIC is missing: contrail topic create TOPIC", "topic create")
 	run(`unexpected argument "more"`, "topic create orders more")
 	if g, _ := svc.Admin.Group("billing"); g.RetryMaxTimes != 7 || !g.ConsumeMessageOrderly || !g.ConsumeEnable {

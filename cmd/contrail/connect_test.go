@@ -224,14 +224,25 @@ func TestUnusedFlagsAreHiddenAndRejected(t *testing.T) {
 	if help := mustRun(t, "topic --server "+n.server); !strings.Contains(help, "Usage:") || len(n.take()) > 0 {
 		t.Errorf("a command that only prints help asked the node, or printed:\n%s", help)
 	}
-	for command, flag := range map[string]string{"group deadline billing": "--groups", "group pause billing": "--groups",
-		"dlq export billing": "--limit", "cluster retention": "--group", "backup list dir": "--broker"} {
+	for command, flag := range map[string]string{"group deadline billing": "--broker-group", "group pause billing": "--groups",
+		"dlq export billing": "--limit", "cluster retention": "--broker-group", "backup list dir": "--broker"} {
 		if help := mustRun(t, command+" --help"); strings.Contains(help, flag+" ") || !strings.Contains(help, "--help") {
 			t.Errorf("the help of %s:\n%s", command, help)
 		}
 		_, err := runCommand(strings.Fields(command + " " + flag + " 1 --broker " + n.broker)...)
 		if got := n.take(); err == nil || !strings.Contains(err.Error(), flag) || len(got) > 0 {
 			t.Errorf("%s %s: %v after the requests %v", command, flag, err, got)
+		}
+	}
+}
+
+// The help names broker groups by one flag. The older names still work, as TestReleasedCommands checks.
+func TestHelpShowsBrokerGroupFlag(t *testing.T) {
+	for _, command := range []string{"topic create", "group delete", "group pause", "dlq resend", "txn commit", "schedule list",
+		"import", "cluster move-leader"} {
+		help := mustRun(t, command+" --help")
+		if !strings.Contains(help, "--broker-group ") || strings.Contains(help, "--group") {
+			t.Errorf("the help of %s:\n%s", command, help)
 		}
 	}
 }

@@ -28,11 +28,11 @@ func TestListTopicsAndGroups(t *testing.T) {
 	}
 	for args, want := range map[string]string{
 		"topic show none":         `topic "none" does not exist`,
-		"group show none":         "subscription group not exist, none",
+		"group show none":         `consumer group "none" does not exist`,
 		"topic list --output xml": "text or json",
 		"topic delete none":       `topic "none" does not exist`,
 		"topic delete TBW102":     "is a system topic",
-		"group delete none":       "subscription group not exist, none",
+		"group delete none":       `consumer group "none" does not exist`,
 	} {
 		if out, err := runCommand(append(strings.Fields(args), "--broker", addr)...); err == nil ||
 			!strings.Contains(err.Error(), want) {

@@ -68,7 +68,8 @@ func TestTokenRunsEverydayCommands(t *testing.T) {
 	transaction := n.fill()
 	admin, ann, reader := n.token(""), n.token("--user ann"), n.token("--read-only")
 	server, broker := " --server http://"+n.Console, " --broker "+n.Broker
-	commands := []string{"topic delete pay-t", "group delete pay-g", "topic create pay-t", "group create pay-g"}
+	commands := []string{"topic delete pay-t", "group delete pay-g", "topic create pay-t", "group create pay-g",
+		"topic list --broker-group broker-a", "topic create pay-t --broker-group broker-a"}
 	for _, c := range []string{"topic list", "topic show pay-t", "group list --all", "group show pay-g", "dlq list", "dlq list pay-g",
 		"dlq list pay-g --limit 1 --offset 1", "dlq list pay-g --limit 0", "dlq list pay-g --reason timeout", "schedule list",
 		"schedule list --limit 0", "txn list", "txn list --limit 0",
@@ -82,6 +83,16 @@ func TestTokenRunsEverydayCommands(t *testing.T) {
 				t.Errorf("%s as %s: the token got %v and\n%s\nthe secret got %v and\n%s", c, user, err, got, wantErr, want)
 			}
 		}
+	}
+	for _, c := range []string{"topic delete %DLQ%pay-g --yes", "topic delete %RETRY%pay-g --yes", "topic delete TBW102 --yes",
+		"group delete none --yes"} {
+		want, wantErr := n.try("admin", c, "")
+		if got, err := admin(c + server); err == nil || wantErr == nil || got != want {
+			t.Errorf("%s: the token got %v and\n%s\nthe secret got %v and\n%s", c, err, got, wantErr, want)
+		}
+	}
+	if out := n.admin("dlq list pay-g"); !strings.Contains(out, "4 dead letters") {
+		t.Errorf("after the rejected deletions:\n%s", out)
 	}
 	var scheduled struct{ Messages []inspect.Scheduled }
 	if err := json.Unmarshal([]byte(n.admin("schedule list --output json")), &scheduled); err != nil || len(scheduled.Messages) != 1 {
@@ -124,7 +135,8 @@ func TestTokenRunsEverydayCommands(t *testing.T) {
 	if want := n.admin("cluster status --output json"); numbers.ReplaceAllString(asNull(status), "0") != numbers.ReplaceAllString(asNull(want), "0") {
 		t.Errorf("the token got\n%s\nthe secret got\n%s", status, want)
 	}
-	for _, c := range []string{"user list", "produce pay-t x", "cluster drain 1", "topic list --groups broker-a", "site status"} {
+	for _, c := range []string{"produce pay-t x", "consume pay-t", "site status", "cluster retire-group broker-a",
+		"cluster advertise localhost:1", "user create eve --new-secret-file " + n.secret} {
 		if out, err := admin(c + broker); err == nil || !strings.Contains(out, "--secret-file") {
 			t.Errorf("%s: %v\n%s", c, err, out)
 		}
@@ -156,6 +168,53 @@ func TestTokenRunsEverydayCommands(t *testing.T) {
 	}
 	if !n.hasDenial("second-mark") {
 		t.Error("the rejected commands are not in the audit log")
+	}
+}
+
+// A token manages users as a secret does. Each command runs for one user with a secret, and for another with a token.
+func TestTokenManagesUsers(t *testing.T) {
+	t.Parallel()
+	n := startGuarded(t)
+	n.admin("team set pay --topic pay-*")
+	token, reader, server := n.token(""), n.token("--read-only"), " --server http://"+n.Console
+	// plain hides the user's name, the table's alignment and a generated secret.
+	plain := func(text, user string) string {
+		text = regexp.MustCompile(`again: \w{26}`).ReplaceAllString(text, "again: SECRET")
+		return strings.Join(strings.Fields(strings.ReplaceAll(text, user, "NAME")), " ")
+	}
+	row := func(list, user string) string {
+		return plain(regexp.MustCompile(`(?m)^`+user+` .*`).FindString(list), user)
+	}
+	for _, c := range []string{"create NAME", "allow NAME Topic:a Group:b --actions Pub,Sub --from 10.0.0.0/8",
+		"deny NAME Topic:c --actions Pub", "revoke NAME Group:b", "set-teams NAME pay", "set-teams NAME", "disable NAME",
+		"enable NAME", "set-secret NAME", "delete NAME"} {
+		want := n.admin("user " + strings.ReplaceAll(c, "NAME", "sam"))
+		got, err := token("user " + strings.ReplaceAll(c, "NAME", "tom") + server)
+		if err != nil || plain(got, "tom") != plain(want, "sam") {
+			t.Errorf("%s: the token got %v and\n%s\nthe secret got\n%s", c, err, got, want)
+		}
+		list, err := reader("user list" + server)
+		if want := n.admin("user list"); err != nil || list != want || row(list, "sam") != row(list, "tom") {
+			t.Errorf("after %s: the token lists %v and\n%s\nthe secret lists\n%s", c, err, list, want)
+		}
+	}
+	if out, err := reader("user create eve" + server); err == nil {
+		t.Errorf("with a read-only token:\n%s", out)
+	}
+}
+
+// The changes of a cluster reach the same code with a token. A single node rejects most, and gives the same reason.
+func TestTokenChangesTheCluster(t *testing.T) {
+	t.Parallel()
+	n := startGuarded(t)
+	token := n.token("")
+	for _, c := range []string{"retention", "retention --keep-for 24h --dry-run", "drain 1", "undrain 1", "add-group broker-b",
+		"move-leader 2", "add-member 2 --broker-group broker-a", "remove-member 2 --group broker-a", "replace-member 1 2"} {
+		want, wantErr := n.try("admin", "cluster "+c, "")
+		got, err := token("cluster " + c + " --server http://" + n.Console)
+		if (err == nil) != (wantErr == nil) || !strings.Contains(got, strings.TrimSpace(strings.TrimPrefix(want, "contrail: "))) {
+			t.Errorf("%s: the token got %v and\n%s\nthe secret got %v and\n%s", c, err, got, wantErr, want)
+		}
 	}
 }
 

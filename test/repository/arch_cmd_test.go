@@ -21,7 +21,8 @@ var programParts = []string{
 	"internal/terminal", "internal/certs", "internal/config",
 	"internal/sso", "internal/provision", "internal/keyring", "internal/starts",
 	// What the commands share.
-	"internal/status", "internal/apiclient", "internal/brief", "internal/connect", "internal/mcpserver", "internal/cli",
+	"internal/status", "internal/apiclient", "internal/brief", "internal/transport", "internal/connect",
+	"internal/mcpserver", "internal/cli",
 	// The commands that run no node, by subject.
 	"messages", "backups", "clusters", "dlq", "replays", "pending", "security", "tracking", "alerting", "resources",
 	"diagnose", "migration", "manifests", "offline",

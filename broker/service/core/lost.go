@@ -77,7 +77,7 @@ func (s *Store) BlockedByLoss() string {
 			continue
 		}
 		all = append(all, fmt.Sprintf("group %s is blocked because offsets %d to %d in queue %d of topic %s are lost; to skip them, "+
-			"run: contrail group reset-offset %[1]s --topic %[5]s --groups %[6]s --queue %[4]d --offset %[7]d",
+			"run: contrail group reset-offset %[1]s --topic %[5]s --broker-group %[6]s --queue %[4]d --offset %[7]d",
 			k.Group, r.from, r.to-1, k.QueueID, k.Topic, s.Opts.Broker, r.to))
 	}
 	if len(all) == 0 {

@@ -145,7 +145,7 @@ func (c *contents) planTopic(step *Step) error {
 		}
 		step.Loss.BacklogUnknown = step.Loss.BacklogUnknown || g.Broadcasts()
 		step.Loss.Backlog += BacklogIn(g, t.Name)
-		if SubscribesOnline(g, t.Name) {
+		if subscribesOnline(g, t.Name) {
 			clients, step.NeedsForce = Union(clients, g.ClientIDs()), true
 			warn(step, setting.WarnConsumersOnline)
 		}
@@ -185,15 +185,15 @@ func (c *contents) planGroup(step *Step) error {
 		step.Loss.Parked = retries.Parked
 	}
 	setClients(step.Loss, g.ClientIDs())
-	return CheckGroupDeletion(g)
+	return checkGroupDeletion(g)
 }
 
 func setClients(loss *ResourceLoss, ids []string) {
 	loss.Consumers, loss.Clients = len(ids), slices.Clone(ids[:min(len(ids), maxListedClients)])
 }
 
-// CheckGroupDeletion returns an error if g is a system group, or if its consumers would create it again.
-func CheckGroupDeletion(g *inspect.Group) error {
+// checkGroupDeletion returns an error if g is a system group, or if its consumers would create it again.
+func checkGroupDeletion(g *inspect.Group) error {
 	switch {
 	case g.System:
 		return service.Reject(service.CodeNoPermission, "consumer group %s is a system group and cannot be deleted", g.Name)

@@ -8,8 +8,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service/setting"
 )
 
-// OrderRisks returns the risks of moving a topic's keys, from each of the broker groups that has it.
-func OrderRisks(b Brokers, all []inspect.BrokerGroup, having []string, topic string) (risks []inspect.OrderRisk, err error) {
+// orderRisks returns the risks of moving a topic's keys, from each of the broker groups that has it.
+func orderRisks(b Brokers, all []inspect.BrokerGroup, having []string, topic string) (risks []inspect.OrderRisk, err error) {
 	for _, name := range having {
 		found, err := b.PreviewOrder(named(all, name), topic)
 		if err != nil {
@@ -36,7 +36,7 @@ func (s *snapshot) guardTopic(step *Step, fromFile bool) error {
 		return nil
 	}
 	having := slices.Sorted(maps.Keys(s.topics.existing[step.Name]))
-	risks, err := OrderRisks(s.client, s.brokerGroups, having, step.Name)
+	risks, err := orderRisks(s.client, s.brokerGroups, having, step.Name)
 	if len(risks) > 0 {
 		step.NeedsForce, step.OrderedBacklog = true, inspect.OrderedBacklog(risks)
 		step.Warnings[slices.Index(step.Warnings, setting.WarnKeysMove)] = setting.WarnOrderBreaks

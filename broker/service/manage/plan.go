@@ -18,7 +18,12 @@ import (
 // A Manager plans changes to topics and consumer groups. A plan is made from the settings that the leaders of all broker
 // groups report, and changes nothing. It checks what the brokers would check, so that a batch with an invalid entry can
 // be rejected before any of it is applied.
-type Manager struct{ Brokers Brokers }
+type Manager struct {
+	Brokers Brokers
+	// SeesGroupTopics says that the Catalog of Brokers includes retry and dead-letter topics. A plan may then create one,
+	// which lets clients find its route before the first retry.
+	SeesGroupTopics bool
+}
 
 // Brokers sends requests to the leaders of the broker groups.
 type Brokers interface {
@@ -76,11 +81,12 @@ type kind[C any] struct {
 
 // snapshot is the state of the cluster on which a plan is based.
 type snapshot struct {
-	client       Brokers
-	brokerGroups []inspect.BrokerGroup
-	systemTopics map[string]bool
-	topics       kind[catalog.Topic]
-	groups       kind[catalog.Group]
+	client          Brokers
+	brokerGroups    []inspect.BrokerGroup
+	systemTopics    map[string]bool
+	seesGroupTopics bool
+	topics          kind[catalog.Topic]
+	groups          kind[catalog.Group]
 }
 
 // snapshot reads at least the topics and consumer groups with the given names, or all if there are none.
@@ -93,7 +99,7 @@ func (m Manager) snapshot(only []string) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &snapshot{client: m.Brokers, brokerGroups: all, systemTopics: map[string]bool{}}
+	s := &snapshot{client: m.Brokers, brokerGroups: all, systemTopics: map[string]bool{}, seesGroupTopics: m.SeesGroupTopics}
 	s.topics, s.groups = s.topicKind(), s.groupKind()
 	for i := range all {
 		one, err := m.Brokers.Catalog(&all[i], only)

@@ -14,8 +14,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// SubscribesOnline reports whether a consumer group is online and subscribes to the topic.
-func SubscribesOnline(g *inspect.Group, topic string) bool {
+// subscribesOnline reports whether a consumer group is online and subscribes to the topic.
+func subscribesOnline(g *inspect.Group, topic string) bool {
 	return g.Online && slices.ContainsFunc(g.Subscriptions, func(s inspect.Subscription) bool { return s.Topic == topic })
 }
 
@@ -46,8 +46,10 @@ func (s *snapshot) topicKind() kind[catalog.Topic] {
 // Some system topics exist only if a feature is enabled.
 func (s *snapshot) isReservedTopic(name string) bool {
 	_, owned := message.OwnerOf(name)
-	return owned || s.systemTopics[name] || strings.HasPrefix(name, "rmq_sys_") || name == "RMQ_SYS_TRACE_TOPIC" ||
-		name == "CHECKPOINT_TOPIC"
+	if owned {
+		return !s.seesGroupTopics
+	}
+	return s.systemTopics[name] || strings.HasPrefix(name, "rmq_sys_") || name == "RMQ_SYS_TRACE_TOPIC" || name == "CHECKPOINT_TOPIC"
 }
 
 func (s *snapshot) checkTopicName(name string) error {

@@ -20,16 +20,16 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/status"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/transport"
 )
 
 // clusterClient runs the "cluster" subcommands. It can connect to any replica, because followers
 // forward changes to the leader.
 type clusterClient struct {
-	admin.Client
+	cluster       transport.Cluster
 	group, output string
 	out, stderr   io.Writer
 	change        startedChange
-	view          connect.View
 }
 
 // A startedChange is the JSON output of a subcommand that changes the topology.
@@ -45,41 +45,42 @@ type startedChange struct {
 func ClusterCommand() *cobra.Command {
 	a := &clusterClient{}
 	c := &cobra.Command{Use: "cluster", Short: "Show and change nodes, broker groups, replicas, leaders and retention"}
-	a.view.Declare(c, &a.Addr)
-	c.PersistentFlags().StringVar(&a.group, "group", "", "broker group (default: the one at --broker, or else the first; all of them for status)")
+	connect.Cluster(c, &a.cluster)
+	c.PersistentFlags().StringVar(&a.group, "broker-group", "",
+		"broker group (default: the one at --broker, or else the first; all of them for status)")
+	cli.AliasFlag(c.PersistentFlags(), "broker-group", "group")
 	c.PersistentFlags().StringVar(&a.output, "output", "text", "output format: text or json")
 	c.AddCommand(
 		a.statusCommand(),
-		a.command("move-leader MEMBER", "2 --group broker-a", "Transfer a broker group's leadership to another replica without failing requests",
+		a.command("move-leader MEMBER", "2 --broker-group broker-a", "Transfer a broker group's leadership to another replica without failing requests",
 			func(ids []uint64) error {
-				return a.changeGroup("leadership transfer started", func(group string) error { return a.MoveLeader(group, ids[0]) })
+				return a.changeGroup("leadership transfer started", func(group string) error { return a.cluster.MoveLeader(group, ids[0]) })
 			}),
-		a.command("add-member MEMBER", "4 --group broker-a", "Add a replica on a configured node; it becomes a voter once it has caught up",
+		a.command("add-member MEMBER", "4 --broker-group broker-a", "Add a replica on a configured node; it becomes a voter once it has caught up",
 			func(ids []uint64) error {
-				return a.changeGroup("adding the replica", func(group string) error { return a.UpdateMembers(group, ids[0], 0) })
+				return a.changeGroup("adding the replica", func(group string) error { return a.cluster.UpdateMembers(group, ids[0], 0) })
 			}),
-		a.command("remove-member MEMBER", "3 --group broker-a", "Remove a replica that is not the leader", func(ids []uint64) error {
-			return a.changeGroup("removing the replica", func(group string) error { return a.UpdateMembers(group, 0, ids[0]) })
+		a.command("remove-member MEMBER", "3 --broker-group broker-a", "Remove a replica that is not the leader", func(ids []uint64) error {
+			return a.changeGroup("removing the replica", func(group string) error { return a.cluster.UpdateMembers(group, 0, ids[0]) })
 		}),
-		a.command("replace-member OLD NEW", "3 4 --group broker-a",
+		a.command("replace-member OLD NEW", "3 4 --broker-group broker-a",
 			"Replace one replica with another, in one step once the new one has caught up", func(ids []uint64) error {
 				return a.changeGroup("replacing the replica",
-					func(group string) error { return a.UpdateMembers(group, ids[1], ids[0]) })
+					func(group string) error { return a.cluster.UpdateMembers(group, ids[1], ids[0]) })
 			}),
 		a.command("undrain NODE", "3", "Allow a drained node to lead broker groups again", func(ids []uint64) error {
-			return a.report("the node is no longer drained", a.Change(inspect.ClusterChange{Kind: inspect.Undrain, Node: ids[0]}))
+			_, err := a.cluster.Change(inspect.ClusterChange{Kind: inspect.Undrain, Node: ids[0]})
+			return a.report("the node is no longer drained", err)
 		}),
 		a.drainCommand(), a.addGroupCommand(), a.retireGroupCommand(), a.removeGroupCommand(), a.retentionCommand(),
 		a.advertiseCommand(),
 	)
 	for _, sub := range c.Commands() {
 		switch sub.Name() {
-		case "status":
-			connect.AcceptsToken(sub)
 		case "drain", "undrain", "add-group":
-			connect.Ignores(sub, "group")
+			connect.Ignores(sub, "broker-group", "group")
 		case "advertise", "retention", "retire-group", "remove-group":
-			connect.Rejects(sub, "group")
+			connect.Rejects(sub, "broker-group", "group")
 		}
 		sub.PreRunE = func(*cobra.Command, []string) error { return cli.CheckOutput(a.output) }
 	}
@@ -176,8 +177,12 @@ func (a *clusterClient) advertiseCommand() *cobra.Command {
 			if err := hostport.Check(args[0]); err != nil {
 				return fmt.Errorf("invalid address: %w", err)
 			}
+			addr, err := a.cluster.BrokerAddr()
+			if err != nil {
+				return err
+			}
 			host, port, _ := net.SplitHostPort(args[0])
-			_, err := admin.Do(a.Addr, wire.UpdateBrokerConfig, fmt.Appendf(nil, "brokerIP1=%s\nlistenPort=%s\n", host, port))
+			_, err = admin.Do(addr, wire.UpdateBrokerConfig, fmt.Appendf(nil, "brokerIP1=%s\nlistenPort=%s\n", host, port))
 			a.out, a.change = cmd.OutOrStdout(), startedChange{Change: cmd.Name()}
 			return a.report("routes now have the address "+args[0], err)
 		}}
@@ -195,32 +200,23 @@ func (a *clusterClient) report(done string, err error) error {
 	return err
 }
 
-// changeGroup calls change with the broker group named by --group, or else the one at --broker, and
+// changeGroup calls change with the broker group named by --broker-group, or else the default one, and
 // prints done if it succeeds.
 func (a *clusterClient) changeGroup(done string, change func(group string) error) error {
 	name := a.group
 	if name == "" {
-		b, err := admin.Do(a.Addr, wire.BrokerGroupInfo, nil)
-		var g inspect.BrokerGroup
-		if err == nil {
-			err = json.Unmarshal(b, &g)
-		}
+		var err error
+		name, err = a.cluster.DefaultBrokerGroup()
 		if err != nil {
-			return fmt.Errorf("--broker %s: %w", a.Addr, err)
+			return err
 		}
-		name = g.Name
 	}
 	a.change.BrokerGroup = name
 	return a.report(name+": "+done, change(name))
 }
 
-func (a *clusterClient) status() (err error) {
-	var c inspect.Cluster
-	if a.view.Token() {
-		err = a.view.Get(connect.ClusterPath, nil, &c)
-	} else {
-		c, err = a.Cluster()
-	}
+func (a *clusterClient) status() error {
+	c, err := a.cluster.Status()
 	if err != nil {
 		return err
 	}
@@ -233,10 +229,8 @@ func (a *clusterClient) status() (err error) {
 		}
 		return a.writeJSON(c)
 	}
-	v := status.View{Cluster: c, Now: time.Now(), Unasked: a.view.Token()} // the other nodes' broker ports accept no token
-	if !v.Unasked {
-		v.QueryOthers()
-	}
+	v := status.View{Cluster: c, Now: time.Now()}
+	a.cluster.QueryReplicas(&v)
 	return v.Write(a.out, a.group)
 }
 

@@ -4,12 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 )
 
@@ -22,17 +24,17 @@ const (
 // script can use the group.
 func (a *clusterClient) addGroup(c inspect.ClusterChange) (string, error) {
 	done := "added broker group " + c.Group
-	if _, err := a.Groups([]string{c.Group}); err == nil {
+	if before, err := a.cluster.Status(); err == nil && slices.Contains(manage.GroupNames(before.Groups), c.Group) {
 		done = "broker group " + c.Group + " already exists"
 		if len(c.Addrs) > 0 {
 			done += ", and now has the given addresses"
 		}
 	}
-	if err := a.Change(c); err != nil {
+	if _, err := a.cluster.Change(c); err != nil {
 		return "", err
 	}
 	for end := time.Now().Add(groupStartWait); time.Now().Before(end); time.Sleep(groupStartPoll) {
-		cluster, err := a.Cluster()
+		cluster, err := a.cluster.Status()
 		if err != nil { // the user may be allowed only to change the cluster
 			return done, nil
 		}
@@ -77,7 +79,7 @@ func (a *clusterClient) removeGroupCommand() *cobra.Command {
 
 // request is like report for a change that can meet obstacles. It lists what a forced removal discards.
 func (a *clusterClient) request(done string, c inspect.ClusterChange) error {
-	result, err := a.ChangeWithResult(c)
+	result, err := a.cluster.Change(c)
 	forcesRemoval := c.Kind == inspect.RemoveGroup && c.Force
 	if result != nil {
 		a.change.ChangeResult = *result

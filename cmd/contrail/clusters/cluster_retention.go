@@ -51,11 +51,11 @@ func (a *clusterClient) retentionCommand() *cobra.Command {
 	return c
 }
 
-// health returns the cluster as the node at --broker sees it, or an error if that node does not report its health.
+// health returns the cluster as one node sees it, or an error if that node does not report its health.
 func (a *clusterClient) health() (status.View, error) {
-	c, err := a.Cluster()
+	c, err := a.cluster.Status()
 	if err == nil && c.Health == nil {
-		err = fmt.Errorf("--broker %s is starting; try again", a.Addr)
+		err = errors.New("the node is starting; try again")
 	}
 	return status.View{Cluster: c, Now: time.Now()}, err
 }
@@ -82,11 +82,11 @@ func (a *clusterClient) showRetention() error {
 func (a *clusterClient) changeRetention(change inspect.RetentionChange) error {
 	preview := change
 	preview.DryRun = true
-	plan, err := a.ChangeRetention(preview)
+	plan, err := a.cluster.ChangeRetention(preview)
 	unconfirmed := plan.NeedsForce && !change.Force
 	if err == nil && !change.DryRun && !unconfirmed {
 		change.IfVersion = new(plan.Version)
-		plan, err = a.ChangeRetention(change)
+		plan, err = a.cluster.ChangeRetention(change)
 	}
 	if err != nil {
 		return err

@@ -9,10 +9,7 @@ import (
 )
 
 // client runs the subcommands of "dlq".
-type client struct {
-	cli.BrokerClient
-	visible map[string]bool // whether a team user may see a topic; nil until it is needed
-}
+type client struct{ cli.ClusterClient }
 
 // Command returns the "contrail dlq" command.
 func Command() *cobra.Command {
@@ -40,9 +37,6 @@ func Command() *cobra.Command {
 		Long:    "Resend dead letters, given the offsets shown by \"dlq list\". A copy of each goes to the group's retry topic, so no other group receives it. Flags can modify the copies; the dead letters themselves never change.",
 		Example: "  contrail dlq resend billing 0 1 2",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if w.View.Token() {
-				connect.NoEffect(cmd, "with an API token, whose user is recorded", "by")
-			}
 			r.Change, err = change.change(cmd.InOrStdin(), len(args)-1)
 			if err != nil {
 				return err
@@ -58,7 +52,6 @@ func Command() *cobra.Command {
 		Args: cli.ArgsFromUse, Example: "  contrail dlq mark billing 0 1 2",
 		RunE: func(cmd *cobra.Command, args []string) error { return w.mark(cmd.OutOrStdout(), args[0], args[1:]) },
 	}
-	connect.AcceptsToken(list, resend, mark)
 	c.AddCommand(list, connect.Ignores(resend, "limit"), connect.Ignores(mark, "limit"), exportCommand(), w.errorsCommand())
 	w.Flags(c)
 	return c

@@ -68,7 +68,7 @@ func (w *client) errorsCommand() *cobra.Command {
 	c.Flags().StringVar(&from, "from", "", "with --acknowledged, the start of the time range, such as 2h (default the whole trail)")
 	c.Flags().BoolVar(&console.Unmask, "unmask", false, apiclient.UnmaskUsage)
 	connect.Console(c, &console.Server)
-	return connect.Rejects(c, "groups", "limit")
+	return connect.Rejects(connect.Rejects(c, "limit"), cli.BrokerGroupFlags...)
 }
 
 func (w *client) showErrors(out io.Writer, group string, all *api.LetterClusters) error {

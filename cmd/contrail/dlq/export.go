@@ -62,7 +62,7 @@ func exportCommand() *cobra.Command {
 	for name, help := range exportFilters {
 		f.String(name, "", help)
 	}
-	return connect.Rejects(c, "groups", "limit", "output")
+	return connect.Rejects(connect.Rejects(c, "limit", "output"), cli.BrokerGroupFlags...)
 }
 
 func (e *export) run(cmd *cobra.Command, group string) error {

@@ -31,7 +31,11 @@ func (w *client) listGroups(cmd *cobra.Command) error {
 		}
 	}
 	connect.NoEffect(cmd, "without a consumer group", "limit")
-	topics, err := w.Topics("")
+	in, err := w.Selection()
+	if err != nil {
+		return err
+	}
+	topics, err := w.Cluster.Topics(in, "")
 	if err != nil {
 		return err
 	}

@@ -2,12 +2,9 @@ package dlq
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,11 +12,8 @@ import (
 	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -42,22 +36,22 @@ func (w *client) list(out io.Writer, group string, l listFilter) error {
 	if l.reason != "" && !slices.Contains(reasons, l.reason) {
 		return fmt.Errorf("invalid --reason %q: must be one of %s", l.reason, reasonNames)
 	}
-	groups, err := w.SelectedGroups()
+	in, err := w.Selection()
 	if err != nil {
 		return err
 	}
 	found, total, deletesAt, known := []inspect.DeadLetter{}, int64(0), int64(0), false
 	var unknown error
 	hidden := false
-	for i := range groups {
-		list, err := w.fetch(&groups[i], group, l)
+	for i := range in.Chosen {
+		list, err := w.fetch(&in.Chosen[i], group, l)
 		var r *admin.BrokerError
 		if errors.As(err, &r) && r.Code == service.CodeSubscriptionGroupMissing {
 			unknown = err
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", groups[i].Name, err)
+			return fmt.Errorf("%s: %w", in.Chosen[i].Name, err)
 		}
 		known = true
 		total += list.Total
@@ -96,7 +90,7 @@ func (w *client) fetch(g *inspect.BrokerGroup, group string, l listFilter) (api.
 	}
 	found, hidden := []inspect.DeadLetter{}, false
 	for at := l.from; ; {
-		page, err := w.readQueue(g, group, at, chunk)
+		page, err := w.Cluster.DeadLetters(g, group, at, chunk)
 		if err != nil {
 			return page, err
 		}
@@ -115,88 +109,6 @@ func (w *client) fetch(g *inspect.BrokerGroup, group string, l listFilter) (api.
 		at = page.Next
 	}
 }
-
-// readQueue reads up to limit dead letters from an offset, without those of topics that the user may not see. A user with a
-// secret reads from the broker port, where nothing is masked.
-func (w *client) readQueue(g *inspect.BrokerGroup, group string, offset int64, limit int) (page api.DeadLetterQueue, err error) {
-	if w.View.Token() {
-		page, err = w.readFromConsole(g, group, offset, limit)
-		if apiclient.Status(err) == http.StatusNotFound {
-			err = &admin.BrokerError{Code: service.CodeSubscriptionGroupMissing, Text: err.Error()}
-		}
-		return page, err
-	}
-	var list inspect.DeadLetterList
-	b, err := admin.RequestGroup(g, wire.DeadLetters, nil, rpc.Field{Name: "consumerGroup", Value: group},
-		admin.Number("offset", offset), admin.Number("limit", limit))
-	if err == nil {
-		err = json.Unmarshal(b, &list)
-	}
-	page = api.DeadLetterQueue{Total: list.End - list.First, End: list.End, Next: list.End, Letters: list.Letters, DeletesAt: list.DeletesAt}
-	if n := len(list.Letters); n > 0 {
-		page.Next = list.Letters[n-1].Offset + 1
-	}
-	if err == nil && w.View.Team() {
-		err = w.dropHidden(g, group, &page)
-	}
-	if err == nil {
-		w.addBusinessIDs(g, group, page.Letters)
-	}
-	return page, err
-}
-
-// addBusinessIDs adds the IDs of the dead letters without keys, which only the console knows. The list is useful without them, so
-// a console that is off or unreachable is no error.
-func (w *client) addBusinessIDs(g *inspect.BrokerGroup, group string, letters []inspect.DeadLetter) {
-	if !slices.ContainsFunc(letters, func(d inspect.DeadLetter) bool { return d.Keys == "" }) {
-		return
-	}
-	first, last := letters[0].Offset, letters[len(letters)-1].Offset
-	page, _ := w.readFromConsole(g, group, first, int(last-first+1))
-	for _, shown := range page.Letters {
-		if i := slices.IndexFunc(letters, func(d inspect.DeadLetter) bool { return d.Offset == shown.Offset }); i >= 0 {
-			letters[i].BusinessID = shown.BusinessID
-		}
-	}
-}
-
-func (w *client) readFromConsole(g *inspect.BrokerGroup, group string, offset int64, limit int) (page api.DeadLetterQueue, err error) {
-	query := url.Values{"brokerGroup": {g.Name}, "offset": {strconv.FormatInt(max(offset, 0), 10)}, "limit": {strconv.Itoa(max(limit, 1))}}
-	err = w.View.Get(lettersPath(group)+"/queue", query, &page)
-	return page, err
-}
-
-// dropHidden removes the dead letters of the topics that a team user may not see.
-func (w *client) dropHidden(g *inspect.BrokerGroup, group string, page *api.DeadLetterQueue) error {
-	if w.visible == nil {
-		topics, err := w.Topics("")
-		if err != nil {
-			return err
-		}
-		w.visible = map[string]bool{}
-		for _, t := range topics {
-			w.visible[t.Name] = true
-		}
-	}
-	for _, d := range page.Letters {
-		if _, known := w.visible[d.Topic]; known {
-			continue
-		}
-		// The topic is hidden or deleted. The console shows its dead letter only in the second case, and unlike the broker
-		// port it records no denial.
-		shown, err := w.readFromConsole(g, group, d.Offset, 1)
-		if err != nil {
-			return err
-		}
-		w.visible[d.Topic] = slices.ContainsFunc(shown.Letters, func(s inspect.DeadLetter) bool { return s.Offset == d.Offset })
-	}
-	all := len(page.Letters)
-	page.Letters = slices.DeleteFunc(page.Letters, func(d inspect.DeadLetter) bool { return !w.visible[d.Topic] })
-	page.HiddenTopics = len(page.Letters) < all
-	return nil
-}
-
-func lettersPath(group string) string { return "/api/v1/dead-letters/" + url.PathEscape(group) }
 
 // resentCell returns when a dead letter was resent, or that it needs no resend.
 func resentCell(d *inspect.DeadLetter) string {

@@ -1,7 +1,6 @@
 package dlq
 
 import (
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -12,7 +11,6 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
 // lettersAt returns the selected broker group and the offsets of dead letters in it. action, such as "resent", is for the error.
@@ -25,14 +23,15 @@ func (w *client) lettersAt(offsets []string, action string) (*inspect.BrokerGrou
 		}
 		parsed[i] = n
 	}
-	groups, err := w.SelectedGroups()
+	in, err := w.Selection()
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(groups) != 1 {
-		return nil, nil, fmt.Errorf("offsets are specific to a broker group; choose exactly one of %v with --groups", manage.GroupNames(groups))
+	if len(in.Chosen) != 1 {
+		return nil, nil, fmt.Errorf("offsets are specific to a broker group; choose exactly one of %v with --broker-group",
+			manage.GroupNames(in.Chosen))
 	}
-	return &groups[0], parsed, nil
+	return &in.Chosen[0], parsed, nil
 }
 
 // resend resends the dead letters at the given offsets and prints each outcome.
@@ -43,7 +42,7 @@ func (w *client) resend(out io.Writer, group string, offsets []string, r admin.R
 	}
 	var done []inspect.Resent
 	for _, n := range parsed {
-		result, err := w.resendLetter(in, group, n, r)
+		result, err := w.Cluster.ResendLetter(in, group, n, r)
 		if err != nil {
 			return errors.Join(w.showResent(out, done, len(parsed)), fmt.Errorf("offset %d: %w", n, err))
 		}
@@ -58,34 +57,6 @@ func (w *client) resend(out io.Writer, group string, offsets []string, r admin.R
 		}
 	}
 	return nil
-}
-
-// resendLetter is like admin.ResendLetter, on either port.
-func (w *client) resendLetter(g *inspect.BrokerGroup, group string, offset int64, r admin.Resend) (inspect.Resent, error) {
-	if !w.View.Token() {
-		return admin.ResendLetter(g, group, offset, r)
-	}
-	var l api.ResentLetter
-	var err error
-	if c := r.Change; c != nil {
-		changed := api.ResendChanged{Broker: g.Name, Offset: offset, Again: r.Again, Tags: c.Tags, Keys: c.Keys,
-			Properties: c.Properties, Remove: c.Remove}
-		if c.NewBody {
-			changed.Body, changed.Encoding = new(base64.StdEncoding.EncodeToString(c.Body)), "base64"
-		}
-		err = w.View.Post(lettersPath(group)+"/resend-changed", changed, &l)
-	} else {
-		var all api.ResentLetters
-		request := api.ResendLetters{Letters: []api.LetterRef{{Broker: g.Name, Offset: offset}}, Again: r.Again}
-		err = w.View.Post(lettersPath(group)+"/resend", request, &all)
-		if len(all.Outcomes) > 0 {
-			l = all.Outcomes[0]
-		}
-	}
-	if err == nil && l.Why != "" {
-		err = fmt.Errorf("%s: %s", l.Outcome, l.Why)
-	}
-	return inspect.Resent{Broker: l.Broker, Offset: l.Offset, Outcome: l.Outcome, At: l.At, Topic: l.Topic, CopyAt: l.CopyPosition}, err
 }
 
 func (w *client) showResent(out io.Writer, done []inspect.Resent, requested int) error {

@@ -14,19 +14,27 @@ import (
 	"github.com/contrailmq/contrail/broker/operations/client"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/transport"
 )
 
 // clusterFlags registers the flags used to locate a topic.
 func clusterFlags(c *cobra.Command, to *client.Cluster) {
-	view := &connect.View{}
-	view.Declare(c, &to.Broker)
+	var cluster transport.Cluster
+	connect.Cluster(c, &cluster)
+	c.PreRunE = func(*cobra.Command, []string) (err error) {
+		if to.NameServer == "" {
+			to.Broker, err = cluster.BrokerAddr()
+		}
+		return err
+	}
 	to.Lookup = func(topic string) (groups []inspect.BrokerGroup, has map[string]catalog.Topic, err error) {
-		if groups, err = view.BrokerGroups(to.Broker); err == nil && view.Team() {
+		in, err := transport.Select(cluster, nil)
+		if err == nil && cluster.IsTeamUser() {
 			// The broker port would require Get on the topic, which a producer or a consumer need not have. If the console does
 			// not show the topic, the broker port's response tells why.
-			has, _, _ = connect.Settings[catalog.Topic](view, "/api/v1/topics/", topic)
+			has, _ = cluster.TopicSettings(in, topic)
 		}
-		return groups, has, err
+		return in.All, has, err
 	}
 	c.Flags().StringVar(&to.NameServer, "name-server", "",
 		"find the topic's brokers through this name server instead of --broker")

@@ -28,8 +28,9 @@ import (
 
 // importer runs "import", which copies metadata from a RocketMQ cluster (the source) into this cluster.
 type importer struct {
-	*cli.BrokerClient
+	*cli.ClusterClient
 	sourceFlags
+	addr        string // of this cluster's broker port
 	fromVersion string
 	apply       bool
 }
@@ -83,7 +84,7 @@ const (
 
 // ImportCommand returns the "contrail import" command.
 func ImportCommand() *cobra.Command {
-	t := &importer{BrokerClient: &cli.BrokerClient{}}
+	t := &importer{ClusterClient: &cli.ClusterClient{}}
 	c := &cobra.Command{
 		Use:   "import [FILE]",
 		Short: "Import from a RocketMQ cluster, a broker.conf or a plain_acl.yml",
@@ -92,8 +93,11 @@ func ImportCommand() *cobra.Command {
 			"With a broker.conf as FILE, print the equivalent configuration file. Its comments list the keys that are unnecessary or have no equivalent. The command fails if a value cannot be converted, but still prints the others.\n\n" +
 			"With a plain_acl.yml as FILE, show its accounts and those in the directory acl beside it as users with policies, and create them with --yes. Pass --from-version, because RocketMQ's rules differ between versions. No user gets more than RocketMQ allowed, and secrets are never printed.",
 		Example: "  contrail import --from 10.0.0.1:9876",
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			t.addr, err = t.Cluster.BrokerAddr()
 			switch {
+			case err != nil:
+				return err
 			case len(args) == 0 && t.fromVersion != "":
 				return errors.New("--from-version applies only to a plain_acl.yml; pass that file")
 			case len(args) == 0:
@@ -105,7 +109,7 @@ func ImportCommand() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	t.UseBroker(c)
+	t.Connect(c)
 	connect.MayWorkOffline(c)
 	t.OutputFlag(f)
 	t.define(f)
@@ -129,11 +133,11 @@ func (t *importer) run(out io.Writer) error {
 	if as.AccessKey != "" {
 		t.from.As = as
 	}
-	chosen, err := t.SelectedGroups()
+	in, err := t.Selection()
 	if err != nil {
 		return err
 	}
-	local, err := t.localSettings()
+	local, err := localSettings(in.All)
 	if err != nil {
 		return err
 	}
@@ -144,13 +148,13 @@ func (t *importer) run(out io.Writer) error {
 	var done []importResult
 	// Import consumer groups first, so that their retry limits apply as soon as messages arrive.
 	for _, name := range slices.Sorted(maps.Keys(exists.Groups)) {
-		done = append(done, t.group(name, &exists, &local, chosen))
+		done = append(done, t.group(name, &exists, &local, in.Chosen))
 	}
 	for _, name := range slices.Sorted(maps.Keys(exists.Topics)) {
-		done = append(done, t.topic(name, &exists, &local, chosen))
+		done = append(done, t.topic(name, &exists, &local, in.Chosen))
 	}
 	done = append(done, resultsOrError("user", t.users)...)
-	done = append(done, resultsOrError("setting", func() ([]importResult, error) { return t.settings(chosen) })...)
+	done = append(done, resultsOrError("setting", func() ([]importResult, error) { return t.settings(in.Chosen) })...)
 	return t.report(out, done)
 }
 
@@ -165,16 +169,14 @@ func resultsOrError(kind string, run func() ([]importResult, error)) []importRes
 }
 
 // localSettings returns the topics and consumer groups of this cluster.
-func (t *importer) localSettings() (admin.Settings, error) {
+func localSettings(groups []inspect.BrokerGroup) (admin.Settings, error) {
 	all := admin.NewSettings()
-	groups, err := t.Groups(nil)
 	for i := range groups {
-		if err == nil {
-			err = all.Add(groups[i].Name,
-				admin.RequestTo(&groups[i]))
+		if err := all.Add(groups[i].Name, admin.RequestTo(&groups[i])); err != nil {
+			return all, err
 		}
 	}
-	return all, err
+	return all, nil
 }
 
 func (t *importer) group(name string, exists, local *admin.Settings, in []inspect.BrokerGroup) importResult {

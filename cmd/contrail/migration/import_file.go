@@ -61,7 +61,7 @@ func (t *importer) plainACL(out io.Writer, acl rocketmq.PlainACL) error {
 	var here userSet
 	if t.apply {
 		var err error
-		if here, err = fetchUsers(func(code int32) ([]byte, error) { return admin.Do(t.Addr, code, nil) }); err != nil {
+		if here, err = fetchUsers(func(code int32) ([]byte, error) { return admin.Do(t.addr, code, nil) }); err != nil {
 			return err
 		}
 		if len(here.users) == 0 {

@@ -76,7 +76,7 @@ func (t *importer) users() ([]importResult, error) {
 	if len(exists.users) == 0 {
 		return nil, nil
 	}
-	here, err := fetchUsers(func(code int32) ([]byte, error) { return admin.Do(t.Addr, code, nil) })
+	here, err := fetchUsers(func(code int32) ([]byte, error) { return admin.Do(t.addr, code, nil) })
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func (t *importer) user(u listedUser, acl admin.UserPolicies, here *userSet) imp
 		r.Outcome, r.Note = outcomeSkipped, "the source does not reveal its secret; create it with contrail user create"
 	case t.apply:
 		r.Outcome = outcomeCreated
-		if err := createUser(t.Addr, u, acl); err != nil {
+		if err := createUser(t.addr, u, acl); err != nil {
 			r.Outcome, r.Note = outcomeRejected, err.Error()
 		}
 	}

@@ -2,7 +2,6 @@ package pending
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -12,18 +11,14 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
 // ScheduleCommand returns the "contrail schedule" command.
 func ScheduleCommand() *cobra.Command {
-	w := &brokerClient{}
+	w := &client{}
 	c := &cobra.Command{Use: "schedule", Short: "List and cancel delayed and scheduled messages"}
 	w.Flags(c)
 	c.AddCommand(&cobra.Command{
@@ -38,26 +33,22 @@ func ScheduleCommand() *cobra.Command {
 			return w.cancelScheduled(cmd.OutOrStdout(), args[0], args[1])
 		},
 	}, "limit"))
-	connect.AcceptsToken(c.Commands()...)
 	return c
 }
 
-func (w *brokerClient) listScheduled(out io.Writer) error {
-	all := inspect.ScheduledList{Messages: []inspect.Scheduled{}}
-	fromConsole := func() error {
-		err := w.View.Get("/api/v1/scheduled/next", w.limitQuery(), &all)
-		if w.Limit == 0 {
-			all.Messages = []inspect.Scheduled{}
-		}
+func (w *client) listScheduled(out io.Writer) error {
+	in, err := w.Selection()
+	if err != nil {
 		return err
 	}
-	if err := cli.Gather(&w.BrokerClient, wire.Scheduled, all.Add, fromConsole); err != nil {
+	all, err := w.Cluster.Scheduled(in, w.Limit)
+	if err != nil {
 		return err
 	}
 	slices.SortStableFunc(all.Messages, func(a, b inspect.Scheduled) int { return cmp.Compare(a.Due, b.Due) })
 	head := fmt.Sprintf("%s pending; in total %d scheduled, %d fired, %d canceled",
 		format.Plural(all.Pending, "message"), all.Scheduled, all.Fired, all.Cancelled)
-	if w.View.Team() {
+	if w.Cluster.IsTeamUser() {
 		head = teamTotal(format.Plural(all.Pending, "message")+" pending", all.Incomplete)
 	}
 	return w.Show(out, all, head, func(t io.Writer) {
@@ -68,33 +59,13 @@ func (w *brokerClient) listScheduled(out io.Writer) error {
 	})
 }
 
-func (w *brokerClient) cancelScheduled(out io.Writer, topic, handle string) error {
-	groups, err := w.SelectedGroups()
+func (w *client) cancelScheduled(out io.Writer, topic, handle string) error {
+	in, err := w.Selection()
 	if err != nil {
 		return err
 	}
-	if w.View.Token() {
-		err = w.cancelInConsole(groups, topic, handle)
-	} else {
-		err = admin.CancelScheduled(groups, topic, handle)
-	}
-	if err != nil {
+	if err := w.Cluster.CancelScheduled(in, topic, handle); err != nil {
 		return err
 	}
 	return w.Show(out, map[string]any{"topic": topic, "handle": handle, "cancelled": true}, "cancelled", func(io.Writer) {})
-}
-
-// cancelInConsole is like admin.CancelScheduled.
-func (w *brokerClient) cancelInConsole(groups []inspect.BrokerGroup, topic, handle string) error {
-	if _, err := admin.GroupOfHandle(groups, handle); err != nil {
-		return err
-	}
-	var result api.Cancelled
-	if err := w.View.Post("/api/v1/scheduled/cancel", api.CancelScheduled{Topic: topic, Handle: handle}, &result); err != nil {
-		return err
-	}
-	if result.Outcome != service.RecallCancelled {
-		return errors.New(cmp.Or(result.Text, result.Outcome))
-	}
-	return nil
 }

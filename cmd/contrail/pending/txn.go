@@ -10,19 +10,15 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
 // TxnCommand returns the "contrail txn" command.
 func TxnCommand() *cobra.Command {
-	w, q := &brokerClient{}, inspect.TransactionQuery{}
+	w, q := &client{}, inspect.TransactionQuery{}
 	c := &cobra.Command{Use: "txn", Short: "List and resolve open or discarded transactions"}
 	w.Flags(c)
 	list := &cobra.Command{
@@ -49,32 +45,22 @@ func TxnCommand() *cobra.Command {
 		d.Flags().Int64Var(&position, "position", -1, "position of the half message, as shown by txn list (required)")
 		c.AddCommand(connect.Ignores(d, "limit"))
 	}
-	connect.AcceptsToken(c.Commands()...)
 	return c
 }
 
-func (w *brokerClient) listTransactions(out io.Writer, of inspect.TransactionQuery) error {
-	all := inspect.TransactionList{Halves: []inspect.Transaction{}}
-	fromConsole := func() error {
-		q := w.limitQuery()
-		q.Set("producerGroup", of.Group)
-		if of.Discarded {
-			q.Set("discarded", "1")
-		}
-		err := w.View.Get("/api/v1/transactions", q, &all)
-		if w.Limit == 0 {
-			all.Halves = []inspect.Transaction{}
-		}
+func (w *client) listTransactions(out io.Writer, of inspect.TransactionQuery) error {
+	in, err := w.Selection()
+	if err != nil {
 		return err
 	}
-	fields := []rpc.Field{{Name: "producerGroup", Value: of.Group}, {Name: "discarded", Value: strconv.FormatBool(of.Discarded)}}
-	if err := cli.Gather(&w.BrokerClient, wire.Transactions, all.Add, fromConsole, fields...); err != nil {
+	all, err := w.Cluster.Transactions(in, of, w.Limit)
+	if err != nil {
 		return err
 	}
 	head := fmt.Sprintf("%s open; in total %d started, %d committed, %d rolled back, %d discarded, %s",
 		format.Plural(all.Open, "transaction"), all.Begun, all.Committed, all.RolledBack, all.GivenUp,
 		format.Plural(all.Checks, "check"))
-	if w.View.Team() {
+	if w.Cluster.IsTeamUser() {
 		head = teamTotal(format.Plural(all.Open, "transaction")+" open", all.Incomplete)
 	}
 	if of.Discarded {
@@ -108,26 +94,20 @@ func checksOf(h *inspect.Transaction) string {
 	return strconv.Itoa(int(h.Checks))
 }
 
-func (w *brokerClient) decide(out io.Writer, decision string, offset, position int64) error {
+func (w *client) decide(out io.Writer, decision string, offset, position int64) error {
 	if offset < 0 || position < 0 {
 		return fmt.Errorf("invalid --offset %d, --position %d: pass both, as shown by txn list", offset, position)
 	}
-	groups, err := w.SelectedGroups()
+	in, err := w.Selection()
 	if err != nil {
 		return err
 	}
-	if len(groups) != 1 {
-		return fmt.Errorf("--groups must name the half message's broker group, one of %v", manage.GroupNames(groups))
+	if len(in.Chosen) != 1 {
+		return fmt.Errorf("--broker-group must name the half message's broker group, one of %v", manage.GroupNames(in.Chosen))
 	}
-	if w.View.Active() {
-		err = w.View.Post("/api/v1/transactions/decide",
-			api.DecideTransaction{Broker: groups[0].Name, Decision: decision, Offset: offset, Position: position}, new(api.Changed))
-	} else {
-		err = admin.Decide(&groups[0], decision, offset, position)
-	}
-	if err != nil {
+	if err := w.Cluster.Decide(&in.Chosen[0], decision, offset, position); err != nil {
 		return err
 	}
-	return w.Show(out, map[string]any{"brokerGroup": groups[0].Name, "offset": offset, "decision": decision},
+	return w.Show(out, map[string]any{"brokerGroup": in.Chosen[0].Name, "offset": offset, "decision": decision},
 		fmt.Sprintf("half message %d: %s", offset, decision), func(io.Writer) {})
 }

@@ -1,33 +1,31 @@
 package resources
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/format"
-	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/service/setting"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
-	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/transport"
 )
 
 // topicCreator runs "topic create".
 type topicCreator struct {
-	*brokerClient
+	*client
 	settings func() manage.Values
 }
 
-func (w *brokerClient) createTopicCommand() *cobra.Command {
-	n := &topicCreator{brokerClient: w}
+func (w *client) createTopicCommand() *cobra.Command {
+	n := &topicCreator{client: w}
 	c := &cobra.Command{
 		Use: "create TOPIC", Short: "Create a topic in the broker groups that do not have it", Args: cli.ArgsFromUse,
 		Long:    "Create a topic. An existing topic is not modified; use \"topic set\" to change it. If only some broker groups have the topic, it is created in the others with the same settings.",
@@ -47,59 +45,69 @@ func (n *topicCreator) run(cmd *cobra.Command, name string) error {
 		return err
 	}
 	t.ReadQueues = t.WriteQueues
-	all, chosen, err := n.AllAndSelected()
+	in, err := n.Selection()
 	if err != nil {
 		return err
 	}
-	has, source, err := n.topicSettings(all, name)
+	has, err := n.Cluster.TopicSettings(in.Widened(), name)
 	if err != nil {
 		return err
 	}
-	if source != "" {
-		if t, err = checkExisting(cmd, has[source], &t, given); err != nil {
+	if len(has) == 0 {
+		// A merge also succeeds if a client or another command has just created the topic.
+		_, err = n.apply(in, manage.ApplyDefinitions{Mode: manage.ModeMerge}, manage.KindTopic, name, given)
+	} else {
+		source := slices.Min(slices.Collect(maps.Keys(has)))
+		t, err = checkExisting(cmd, has[source], &t, given)
+		if err != nil {
 			return err
 		}
+		err = n.extend(in, has, name)
 	}
-	isChecked := source == "" // a new topic has no keys to move
-	for i := range chosen {
-		if _, exists := has[chosen[i].Name]; exists {
-			continue
-		}
-		if source != "" && n.View.Active() { // its consumer groups have to be copied, which may be other teams'
-			return fmt.Errorf("topic %s exists, but not in %s; add it there with contrail topic set %[1]s --extend-to %[2]s", name, chosen[i].Name)
-		}
-		if !isChecked {
-			if err := n.checkOrder(all, has, name, chosen[i].Name); err != nil {
-				return err
-			}
-			isChecked = true
-		}
-		if n.View.Token() {
-			if has, err = createInConsole(n.brokerClient, api.ModeMerge, api.KindTopic, name, given, n.topicSettings); err != nil {
-				return err
-			}
-			break
-		}
-		if err := n.CreateTopicIn(all, source, &chosen[i], &t); err != nil {
-			return fmt.Errorf("topic %s in %s: %w", name, chosen[i].Name, err)
-		}
-		has[chosen[i].Name] = t
+	if err != nil {
+		return err
 	}
 	for _, code := range setting.TopicWarnings(nil, &t, given) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", setting.Explain(code))
+	}
+	has, err = n.Cluster.TopicSettings(in.Widened(), name)
+	if err != nil {
+		return err
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "topic %s is in %s\n", name, describeByBrokerGroup(has, DescribeTopic))
 	return err
 }
 
-// checkOrder returns an error if extending a topic to another broker group could reorder its keys.
-func (n *topicCreator) checkOrder(all []inspect.BrokerGroup, has map[string]catalog.Topic, name, to string) error {
-	risks, err := manage.OrderRisks(&n.Client, all, slices.Sorted(maps.Keys(has)), name)
-	if err != nil || len(risks) == 0 {
+// extend creates an existing topic in the selected broker groups that lack it, unless that could reorder its keys.
+func (n *topicCreator) extend(in transport.Selection, has map[string]catalog.Topic, name string) error {
+	lacking := slices.DeleteFunc(manage.GroupNames(in.Chosen), func(brokerGroup string) bool {
+		_, exists := has[brokerGroup]
+		return exists
+	})
+	if len(lacking) == 0 {
+		return nil
+	}
+	preview, err := n.apply(in, manage.ApplyDefinitions{Mode: manage.ModeUpdate, DryRun: true}, manage.KindTopic, name, nil)
+	if err != nil {
 		return err
 	}
-	return fmt.Errorf("topic %s is not in %s yet: %s, or run contrail topic set %[1]s --extend-to %[2]s --force", name, to,
-		inspect.DescribeOrderRisks(risks))
+	if preview.NeedsForce {
+		return fmt.Errorf("topic %s is not in %s yet: %s, or run contrail topic set %[1]s --extend-to %[2]s --force", name,
+			strings.Join(lacking, ","), preview.ForceReason())
+	}
+	_, err = n.apply(in, manage.ApplyDefinitions{Mode: manage.ModeUpdate}, manage.KindTopic, name, nil)
+	return err
+}
+
+// apply gives a topic or consumer group the given settings, and creates it in the selected broker groups that lack it.
+func (w *client) apply(in transport.Selection, r manage.ApplyDefinitions, kind, name string,
+	given setting.Values) (manage.ResourceChange, error) {
+	values := setting.Values{"brokerGroups": strings.Join(manage.GroupNames(in.Chosen), ",")}
+	maps.Copy(values, given)
+	if err := define(&r, kind, name, values); err != nil {
+		return manage.ResourceChange{}, err
+	}
+	return w.Cluster.Apply(in, &r)
 }
 
 // checkExisting returns the existing topic t, or an error if a given setting differs from that in wanted. Clients and
@@ -134,12 +142,12 @@ func typeConflict(topic, has, wanted string) error {
 
 // groupCreator runs "group create".
 type groupCreator struct {
-	*brokerClient
+	*client
 	settings func() manage.Values
 }
 
-func (w *brokerClient) createGroupCommand() *cobra.Command {
-	g := &groupCreator{brokerClient: w}
+func (w *client) createGroupCommand() *cobra.Command {
+	g := &groupCreator{client: w}
 	c := &cobra.Command{
 		Use: "create GROUP", Short: "Create a consumer group",
 		Args:    cli.ArgsFromUse,
@@ -154,62 +162,32 @@ func (w *brokerClient) createGroupCommand() *cobra.Command {
 }
 
 func (g *groupCreator) run(out io.Writer, name string) error {
-	if err := g.check(name); err != nil {
-		return err
-	}
-	all, chosen, err := g.AllAndSelected()
-	if err != nil {
-		return err
-	}
-	has, source, err := g.groupSettings(all, name)
-	if err != nil {
-		return err
-	}
-	for i := range chosen {
-		old, exists := has[chosen[i].Name]
-		switch {
-		case exists:
-		case source != "":
-			old = has[source]
-		default:
-			old = catalog.NewGroup(name)
-		}
-		next, err := withFlags(setting.Groups, old, g.settings())
-		if err = cmp.Or(err, setting.Groups.Check(&old, &next)); err != nil {
-			return fmt.Errorf("consumer group %s: %w", name, err)
-		}
-		if isNoted := setting.NoteChoices(&next, g.settings()); exists && !isNoted && maps.Equal(setting.Groups.Values(&old), setting.Groups.Values(&next)) {
-			continue
-		}
-		if g.View.Token() {
-			mode := api.ModeMerge
-			if source == "" { // a merge would take a stated default for no choice
-				mode = api.ModeCreate
-			}
-			if has, err = createInConsole(g.brokerClient, mode, api.KindGroup, name, g.settings(), g.groupSettings); err != nil {
-				return err
-			}
-			break
-		}
-		request := next
-		request.Attributes = setting.AttributeChanges(old.Attributes, next.Attributes)
-		if err := admin.PutGroup(&chosen[i], &request); err != nil {
-			return fmt.Errorf("consumer group %s in %s: %w", name, chosen[i].Name, err)
-		}
-		has[chosen[i].Name] = next
-	}
-	_, err = fmt.Fprintf(out, "consumer group %s is in %s\n", name, describeByBrokerGroup(has, DescribeGroup))
-	return err
-}
-
-func (g *groupCreator) check(name string) error {
-	if manage.IsReservedGroup(name) {
+	if manage.IsReservedGroup(name) { // the brokers have settings for their system groups, which must not change
 		return fmt.Errorf("invalid consumer group %s: the name is reserved", name)
 	}
-	if len(name) > manage.MaxGroupName {
-		return fmt.Errorf("invalid consumer group %.40s…: the name has %d bytes, and RocketMQ clients accept at most %d",
-			name, len(name), manage.MaxGroupName)
+	given := g.settings()
+	if _, err := withFlags(setting.Groups, setting.Groups.Default(name), given); err != nil {
+		return err
 	}
-	_, err := withFlags(setting.Groups, setting.Groups.Default(name), g.settings())
+	in, err := g.Selection()
+	if err != nil {
+		return err
+	}
+	has, err := g.Cluster.GroupSettings(in.Widened(), name)
+	if err != nil {
+		return err
+	}
+	mode := manage.ModeUpdate // a merge would take a stated default for no choice
+	if len(has) == 0 {
+		mode = manage.ModeCreate
+	}
+	if _, err := g.apply(in, manage.ApplyDefinitions{Mode: mode}, manage.KindGroup, name, given); err != nil {
+		return err
+	}
+	has, err = g.Cluster.GroupSettings(in.Widened(), name)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(out, "consumer group %s is in %s\n", name, describeByBrokerGroup(has, DescribeGroup))
 	return err
 }

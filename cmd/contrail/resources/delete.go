@@ -1,24 +1,22 @@
 package resources
 
 import (
+	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
-	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/transport"
 )
 
-func (w *brokerClient) deleteTopicCommand() *cobra.Command {
+func (w *client) deleteTopicCommand() *cobra.Command {
 	apply, force := false, false
 	c := &cobra.Command{
 		Use: "delete TOPIC", Short: "Delete a topic and its messages; a dry run unless --yes is given", Args: cli.ArgsFromUse,
@@ -35,7 +33,7 @@ func (w *brokerClient) deleteTopicCommand() *cobra.Command {
 	return c
 }
 
-func (w *brokerClient) deleteGroupCommand() *cobra.Command {
+func (w *client) deleteGroupCommand() *cobra.Command {
 	apply := false
 	c := &cobra.Command{
 		Use:     "delete GROUP",
@@ -52,97 +50,57 @@ func (w *brokerClient) deleteGroupCommand() *cobra.Command {
 	return c
 }
 
-func (w *brokerClient) deleteTopic(out io.Writer, name string, apply, force bool) error {
-	t, err := w.findTopic(name)
+func (w *client) deleteTopic(out io.Writer, name string, apply, force bool) error {
+	in, err := w.Selection()
 	if err != nil {
 		return err
 	}
-	if t.System {
-		return &admin.BrokerError{Code: service.CodeNoPermission,
-			Text: fmt.Sprintf("topic %s is a system topic and cannot be deleted", name)}
+	if _, err := w.findTopic(in, name); err != nil {
+		return err
 	}
-	what := fmt.Sprintf("topic %s with %s", name, format.Plural(t.Messages, "message"))
-	if readers := readersOf(&t); len(readers) > 0 {
-		what += ", read by " + strings.Join(readers, ", ")
+	loss, err := w.delete(in, manage.DeleteDefinitions{Topics: []string{name}, DryRun: !apply, Force: force})
+	if err != nil {
+		return err
 	}
-	if apply && !force {
-		if err := w.checkOffline(&t); err != nil {
-			return err
-		}
+	what := fmt.Sprintf("topic %s with %s", name, format.Plural(loss.Messages, "message"))
+	if groups := readers(loss.Groups, loss.HiddenGroups); len(groups) > 0 {
+		what += ", read by " + strings.Join(groups, ", ")
 	}
-	if w.View.Token() {
-		return w.deleteInConsole(out, what, name, api.DeleteDefinitions{Topics: []string{name}, DryRun: !apply, Force: force})
-	}
-	return w.delete(out, what, name, apply, func(g *inspect.BrokerGroup) error { return w.DeleteTopicIn(g, name) })
+	return printDeletion(out, what, describeParked(loss.Parked, name), apply)
 }
 
-// checkOffline returns an error if a consumer group is online and subscribes to t.
-func (w *brokerClient) checkOffline(t *inspect.Topic) error {
-	for _, name := range t.Groups {
-		g, err := w.findGroup(name)
-		if err != nil {
-			return err
-		}
-		if manage.SubscribesOnline(&g, t.Name) {
-			return fmt.Errorf("topic %s has online consumers in group %s; stop them first, or pass --force", t.Name, name)
-		}
-	}
-	if !w.View.Team() {
-		return nil
-	}
-	var plan api.ResourceChanges // it covers the groups that the user may not see
-	err := w.View.Post(deletePath, api.DeleteDefinitions{Topics: []string{t.Name}, DryRun: true}, &plan)
-	if err != nil {
-		return fmt.Errorf("cannot check whether other teams are consuming topic %s: %w", t.Name, err)
-	}
-	if slices.ContainsFunc(plan.Changes, func(c api.ResourceChange) bool { return c.NeedsForce }) {
-		return fmt.Errorf("topic %s has online consumers; stop them first, or pass --force", t.Name)
-	}
-	return nil
-}
-
-func (w *brokerClient) deleteGroup(out io.Writer, name string, apply bool) error {
-	g, err := w.findGroup(name)
+func (w *client) deleteGroup(out io.Writer, name string, apply bool) error {
+	in, err := w.Selection()
 	if err != nil {
 		return err
 	}
-	if err := manage.CheckGroupDeletion(&g); err != nil {
+	if _, err := w.findGroup(in, name); err != nil {
 		return err
 	}
-	dead, err := w.Topics(message.DeadPrefix + name)
+	loss, err := w.delete(in, manage.DeleteDefinitions{Groups: []string{name}, DryRun: !apply})
 	if err != nil {
 		return err
 	}
-	letters := int64(0)
-	if len(dead) > 0 {
-		letters = dead[0].Messages
-	}
-	backlog := format.Plural(g.LagMessages, "message") + " waiting"
-	if g.Broadcasts() {
+	backlog := format.Plural(loss.Backlog, "message") + " waiting"
+	if loss.BacklogUnknown {
 		backlog = "backlog unknown, because it broadcasts"
 	}
-	what := fmt.Sprintf("consumer group %s with its offsets (%s) and %s", name, backlog, format.Plural(letters, "dead letter"))
-	if w.View.Token() {
-		return w.deleteInConsole(out, what, message.RetryPrefix+name, api.DeleteDefinitions{Groups: []string{name}, DryRun: !apply})
-	}
-	return w.delete(out, what, message.RetryPrefix+name, apply, func(b *inspect.BrokerGroup) error { return w.DeleteGroupIn(b, name) })
+	what := fmt.Sprintf("consumer group %s with its offsets (%s) and %s", name, backlog, format.Plural(loss.DeadLetters, "dead letter"))
+	return printDeletion(out, what, describeParked(loss.Parked, message.RetryPrefix+name), apply)
 }
 
-// delete calls deleteIn for each selected broker group, or only prints what would be deleted if
-// apply is false. Deleting something that is already gone succeeds, so the command can be run again
-// after a failure. It also names the parked messages whose destination is topic.
-func (w *brokerClient) delete(out io.Writer, what, topic string, apply bool, deleteIn func(*inspect.BrokerGroup) error) error {
-	groups, err := w.SelectedGroups()
-	if err != nil {
-		return err
-	}
-	parked := w.countParked(groups, topic)
-	for i := 0; apply && i < len(groups); i++ {
-		if err := deleteIn(&groups[i]); err != nil {
-			return fmt.Errorf("%s: %w (already deleted in %d of %d broker groups)", groups[i].Name, err, i, len(groups))
+// delete returns what a deletion destroys. It previews the deletion first, because a preview reports an obstacle in fields.
+func (w *client) delete(in transport.Selection, r manage.DeleteDefinitions) (*manage.ResourceLoss, error) {
+	preview := r
+	preview.DryRun = true
+	change, err := w.Cluster.Delete(in, &preview)
+	if err == nil && !r.DryRun {
+		if change.NeedsForce && !r.Force {
+			return nil, fmt.Errorf("topic %s has online consumers; stop them first, or pass --force", change.Name)
 		}
+		change, err = w.Cluster.Delete(in, &r)
 	}
-	return printDeletion(out, what, describeParked(parked, topic), apply)
+	return cmp.Or(change.Loss, &manage.ResourceLoss{}), err // there is none if only a description was left
 }
 
 func printDeletion(out io.Writer, what, warning string, applied bool) error {
@@ -154,20 +112,11 @@ func printDeletion(out io.Writer, what, warning string, applied bool) error {
 	return err
 }
 
-// countParked counts the messages that outlast the deletion of a topic.
-func (w *brokerClient) countParked(groups []inspect.BrokerGroup, topic string) (p inspect.ParkedMessages) {
-	for i := range groups {
-		if found, err := w.PreviewDeletion(&groups[i], topic); err != nil {
-			p.Incomplete = true
-		} else if len(found) > 0 {
-			p.Add(found[0].Parked)
-		}
-	}
-	return p
-}
-
 // describeParked returns a warning about the parked messages of a topic, or "" if there are none.
-func describeParked(p inspect.ParkedMessages, topic string) string {
+func describeParked(p *inspect.ParkedMessages, topic string) string {
+	if p == nil {
+		return ""
+	}
 	var kinds []string
 	if p.Scheduled > 0 {
 		kinds = append(kinds, format.Plural(p.Scheduled, "scheduled message"))

@@ -14,17 +14,17 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/base/parse"
-	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/service/setting"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/transport"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
 // offsetReset runs "group reset-offset".
 type offsetReset struct {
-	*brokerClient
+	*client
 	group, topic, to string
 	queue            int32
 	offset           int64
@@ -33,29 +33,32 @@ type offsetReset struct {
 
 // GroupCommand returns the "contrail group" command.
 func GroupCommand() *cobra.Command {
-	w := &brokerClient{cli.BrokerClient{Output: "text"}}
+	w := &client{cli.ClusterClient{Output: "text"}}
 	c := &cobra.Command{Use: "group", Short: "Manage consumer groups and their offsets"}
-	w.UseBroker(c)
+	w.Connect(c)
 	c.AddCommand(w.listGroupsCommand(), w.showGroupCommand(), w.createGroupCommand(), w.resetCommand(),
 		w.deleteGroupCommand())
-	connect.AcceptsToken(c.Commands()...)
-	c.AddCommand(connect.Ignores(checkGroupCommand(), "groups"),
-		connect.Ignores(controlsCommand(), "groups", "lang", "unmask"))
+	c.AddCommand(connect.Ignores(checkGroupCommand(), cli.BrokerGroupFlags...),
+		connect.Ignores(connect.Ignores(controlsCommand(), "lang", "unmask"), cli.BrokerGroupFlags...))
 	for _, sub := range []*cobra.Command{
 		setCommand(setting.Groups, api.KindGroup, "Change or preview a consumer group's retries, ordering, owner and other settings",
 			"  contrail group set billing --max-retries 5 --team payments\n  contrail group set billing --order-by-key --dry-run"),
+		connect.Ignores(limitCommand(), "lang", "unmask"), connect.Ignores(deadlineCommand(), "unmask"),
+		connect.Ignores(unusedCommand(), "unmask"), connect.Ignores(markUnusedCommand(), "unmask"),
+	} {
+		c.AddCommand(connect.Rejects(sub, cli.BrokerGroupFlags...))
+	}
+	for _, sub := range []*cobra.Command{ // these have a --broker-group of their own, which goes with --queue
 		connect.Ignores(pauseCommand(), "lang", "unmask"), connect.Ignores(resumeCommand(), "lang", "unmask"),
-		connect.Ignores(limitCommand(), "lang", "unmask"), connect.Ignores(unblockCommand(), "lang"),
-		connect.Ignores(deadlineCommand(), "unmask"), connect.Ignores(unusedCommand(), "unmask"),
-		connect.Ignores(markUnusedCommand(), "unmask"),
+		connect.Ignores(unblockCommand(), "lang"),
 	} {
 		c.AddCommand(connect.Rejects(sub, "groups"))
 	}
 	return c
 }
 
-func (w *brokerClient) resetCommand() *cobra.Command {
-	r := &offsetReset{brokerClient: w}
+func (w *client) resetCommand() *cobra.Command {
+	r := &offsetReset{client: w}
 	c := &cobra.Command{
 		Use: "reset-offset GROUP", Short: "Move a consumer group's offsets; a dry run unless --yes is given",
 		Args: cli.ArgsFromUse,
@@ -82,15 +85,12 @@ func (r *offsetReset) run(out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	groups, err := r.SelectedGroups()
+	in, err := r.Selection()
 	if err != nil {
 		return err
 	}
-	reset := r.resetInBrokers
-	if r.View.Token() {
-		reset = r.resetInConsole
-	}
-	plan, err := reset(groups, millis)
+	plan, err := r.Cluster.ResetOffsets(in,
+		transport.Reset{Group: r.group, Topic: r.topic, Queue: r.queue, Millis: millis, Offset: r.offset, DryRun: !r.apply})
 	if err != nil {
 		return err
 	}
@@ -99,32 +99,6 @@ func (r *offsetReset) run(out io.Writer) error {
 			"queues": plan})
 	}
 	return r.show(out, plan)
-}
-
-// resetInBrokers returns the plan of the reset, after it has applied it if r.apply is set.
-func (r *offsetReset) resetInBrokers(groups []inspect.BrokerGroup, millis int64) ([]admin.OffsetReset, error) {
-	fields := admin.ResetFields(r.group, r.topic, r.queue, millis, r.offset)
-	plan, affected, err := r.PreviewReset(groups, fields)
-	if err != nil || !r.apply {
-		return plan, err
-	}
-	for i := range affected {
-		effect, err := admin.Reset(&affected[i], fields)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w (already reset in %d of %d broker groups)", affected[i].Name, err, i, len(affected))
-		}
-		update(plan, effect...)
-	}
-	return plan, nil
-}
-
-// update replaces the rows of a plan with the actual results, because the group may have consumed more since the preview.
-func update(plan []admin.OffsetReset, effect ...admin.OffsetReset) {
-	for _, e := range effect {
-		if i := slices.IndexFunc(plan, func(p admin.OffsetReset) bool { return p.BrokerGroup == e.BrokerGroup && p.QueueID == e.QueueID }); i >= 0 {
-			plan[i] = e
-		}
-	}
 }
 
 // targetTime validates the flags and returns the time in --to, in Unix ms. It is -1 for the end of the queues.

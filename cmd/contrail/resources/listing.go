@@ -2,10 +2,9 @@ package resources
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,22 +13,17 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/transport"
 )
 
-// brokerClient runs the commands for topics and consumer groups that use the broker port.
-type brokerClient struct{ cli.BrokerClient }
+// client runs the commands that list, show, create and delete topics and consumer groups.
+type client struct{ cli.ClusterClient }
 
-func (w *brokerClient) listTopicsCommand() *cobra.Command {
+func (w *client) listTopicsCommand() *cobra.Command {
 	all := false
 	c := &cobra.Command{
 		Use: "list", Short: "List topics with their message counts and consumer groups", Args: cli.ArgsFromUse,
@@ -41,7 +35,7 @@ func (w *brokerClient) listTopicsCommand() *cobra.Command {
 	return c
 }
 
-func (w *brokerClient) showTopicCommand() *cobra.Command {
+func (w *client) showTopicCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "show TOPIC", Short: "Show a topic's queues with their offsets and the time of their last message", Args: cli.ArgsFromUse,
 		Example: "  contrail topic show orders",
@@ -51,7 +45,7 @@ func (w *brokerClient) showTopicCommand() *cobra.Command {
 	return c
 }
 
-func (w *brokerClient) listGroupsCommand() *cobra.Command {
+func (w *client) listGroupsCommand() *cobra.Command {
 	all := false
 	c := &cobra.Command{
 		Use: "list", Short: "List consumer groups, largest backlog first", Args: cli.ArgsFromUse,
@@ -63,7 +57,7 @@ func (w *brokerClient) listGroupsCommand() *cobra.Command {
 	return c
 }
 
-func (w *brokerClient) showGroupCommand() *cobra.Command {
+func (w *client) showGroupCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "show GROUP", Short: "Show a consumer group's offset, backlog and consumer for each queue", Args: cli.ArgsFromUse,
 		Example: "  contrail group show billing",
@@ -74,39 +68,57 @@ func (w *brokerClient) showGroupCommand() *cobra.Command {
 }
 
 // findTopic returns the named topic, or an error if it does not exist.
-func (w *brokerClient) findTopic(name string) (inspect.Topic, error) {
+func (w *client) findTopic(in transport.Selection, name string) (inspect.Topic, error) {
 	if name == "" {
-		return inspect.Topic{}, &admin.BrokerError{Code: service.CodeInvalidParameter, Text: "the topic name is empty"}
+		return inspect.Topic{}, errors.New("the topic name is empty")
 	}
-	found, err := w.Topics(name)
-	if err == nil && len(found) == 0 {
-		err = &admin.BrokerError{Code: service.CodeTopicNotExist,
-			Text: fmt.Sprintf("topic %.127q %s; see contrail topic list", name, w.missing())}
-	}
+	found, err := w.Cluster.Topics(in, name)
 	if err != nil {
 		return inspect.Topic{}, err
+	}
+	if len(found) == 0 {
+		return inspect.Topic{}, fmt.Errorf("topic %.127q %s; see contrail topic list", name, w.missing())
+	}
+	return found[0], nil
+}
+
+// findGroup returns the named consumer group with its queues, or an error if it does not exist.
+func (w *client) findGroup(in transport.Selection, name string) (inspect.Group, error) {
+	if name == "" {
+		return inspect.Group{}, errors.New("the consumer group name is empty")
+	}
+	found, err := w.Cluster.ConsumerGroups(in, name)
+	if err != nil {
+		return inspect.Group{}, err
+	}
+	if len(found) == 0 {
+		return inspect.Group{}, fmt.Errorf("consumer group %.127q %s; see contrail group list", name, w.missing())
 	}
 	return found[0], nil
 }
 
 // missing explains why a name was not found. To a team user, a hidden name looks the same.
-func (w *brokerClient) missing() string {
-	if w.View.Team() {
+func (w *client) missing() string {
+	if w.Cluster.IsTeamUser() {
 		return "does not exist, or you have no permission on it"
 	}
 	return "does not exist"
 }
 
-// readersOf returns the consumer groups that read t. A single placeholder replaces the groups that the user may not see.
-func readersOf(t *inspect.Topic) []string {
-	if t.HiddenGroups {
-		return append(slices.Clip(t.Groups), "(groups of other teams)")
+// readers returns the consumer groups that read a topic. A single placeholder replaces those that the user may not see.
+func readers(visible []string, hasHidden bool) []string {
+	if hasHidden {
+		return append(slices.Clip(visible), "(groups of other teams)")
 	}
-	return t.Groups
+	return visible
 }
 
-func (w *brokerClient) listTopics(out io.Writer, all bool) error {
-	found, err := w.Topics("")
+func (w *client) listTopics(out io.Writer, all bool) error {
+	in, err := w.Selection()
+	if err != nil {
+		return err
+	}
+	found, err := w.Cluster.Topics(in, "")
 	if err != nil {
 		return err
 	}
@@ -123,26 +135,26 @@ func (w *brokerClient) listTopics(out io.Writer, all bool) error {
 		terminal.WriteRow(out, "TOPIC", "MESSAGES KEPT", "LAST STORED", "READ BY", "SETTINGS (QUEUES OF ALL BROKER GROUPS)")
 		for _, t := range found {
 			terminal.WriteRow(out, t.Name, strconv.FormatInt(t.Messages, 10), terminal.FormatTime(t.LastStored),
-				cmp.Or(strings.Join(readersOf(&t), ","), "-"), DescribeTopic(settingsOf(&t))+describeShrunk(&t))
+				cmp.Or(strings.Join(readers(t.Groups, t.HiddenGroups), ","), "-"), DescribeTopic(settingsOf(&t))+describeShrunk(&t))
 		}
 	})
 }
 
-func (w *brokerClient) showTopic(out io.Writer, name string) error {
-	t, err := w.findTopic(name)
+func (w *client) showTopic(out io.Writer, name string) error {
+	in, err := w.Selection()
 	if err != nil {
 		return err
 	}
-	groups, err := w.SelectedGroups()
+	t, err := w.findTopic(in, name)
 	if err != nil {
 		return err
 	}
-	has, _, err := w.topicSettings(groups, name)
+	has, err := w.Cluster.TopicSettings(in, name)
 	if err != nil {
 		return err
 	}
 	head := fmt.Sprintf("%s holds %s; read by %s\nin %s", t.Name, format.Plural(t.Messages, "message"),
-		cmp.Or(strings.Join(readersOf(&t), ", "), "no consumer group"), describeByBrokerGroup(has, DescribeTopic)+describeShrunk(&t))
+		cmp.Or(strings.Join(readers(t.Groups, t.HiddenGroups), ", "), "no consumer group"), describeByBrokerGroup(has, DescribeTopic)+describeShrunk(&t))
 	return w.Show(out, t, head, func(out io.Writer) {
 		terminal.WriteRow(out, "BROKER GROUP", "QUEUE", "FIRST", "NEXT", "LAST STORED")
 		for _, q := range t.Queues {
@@ -152,18 +164,20 @@ func (w *brokerClient) showTopic(out io.Writer, name string) error {
 	})
 }
 
-func (w *brokerClient) listGroups(out io.Writer, all bool) error {
-	var found []inspect.Group
-	fromConsole := func() error { return w.View.Get("/api/v1/groups", nil, &struct{ Groups *[]inspect.Group }{&found}) }
-	if err := cli.Gather(&w.BrokerClient, wire.InspectGroups, func(part []inspect.Group) { found = append(found, part...) }, fromConsole); err != nil {
+func (w *client) listGroups(out io.Writer, all bool) error {
+	in, err := w.Selection()
+	if err != nil {
 		return err
 	}
-	found = manage.Merged(found, func(g *inspect.Group) string { return g.Name }, manage.AddGroup)
+	found, err := w.Cluster.ConsumerGroups(in, "")
+	if err != nil {
+		return err
+	}
 	if !all {
 		found = slices.DeleteFunc(found, func(g inspect.Group) bool { return g.System })
 	}
 	slices.SortStableFunc(found, func(a, b inspect.Group) int { return cmp.Compare(b.LagMessages, a.LagMessages) })
-	reads, err := w.topicsByGroup()
+	reads, err := w.topicsByGroup(in)
 	if err != nil {
 		return err
 	}
@@ -177,8 +191,8 @@ func (w *brokerClient) listGroups(out io.Writer, all bool) error {
 }
 
 // topicsByGroup returns the topics that each consumer group reads, including offline groups.
-func (w *brokerClient) topicsByGroup() (map[string][]string, error) {
-	found, err := w.Topics("")
+func (w *client) topicsByGroup(in transport.Selection) (map[string][]string, error) {
+	found, err := w.Cluster.Topics(in, "")
 	reads := map[string][]string{}
 	for _, t := range found {
 		if _, owned := message.OwnerOf(t.Name); owned {
@@ -198,26 +212,12 @@ func lastSeen(g *inspect.Group) string {
 	return terminal.FormatTime(g.LastSeen)
 }
 
-// findGroup returns the named consumer group with its queues, or an error if it does not exist.
-func (w *brokerClient) findGroup(name string) (inspect.Group, error) {
-	var all []inspect.Group
-	fromConsole := func() error {
-		all = make([]inspect.Group, 1)
-		err := w.View.Get("/api/v1/groups/"+url.PathEscape(name), nil, &all[0])
-		if apiclient.Status(err) == http.StatusNotFound {
-			return fmt.Errorf("consumer group %.127q %s; see contrail group list", name, w.missing())
-		}
+func (w *client) showGroup(out io.Writer, name string) error {
+	in, err := w.Selection()
+	if err != nil {
 		return err
 	}
-	if err := cli.Gather(&w.BrokerClient, wire.InspectGroup, func(g inspect.Group) { all = append(all, g) }, fromConsole,
-		rpc.Field{Name: "consumerGroup", Value: name}); err != nil {
-		return inspect.Group{}, err
-	}
-	return manage.Merged(all, func(g *inspect.Group) string { return g.Name }, manage.AddGroup)[0], nil
-}
-
-func (w *brokerClient) showGroup(out io.Writer, name string) error {
-	g, err := w.findGroup(name)
+	g, err := w.findGroup(in, name)
 	if err != nil {
 		return err
 	}
@@ -240,11 +240,7 @@ func (w *brokerClient) showGroup(out io.Writer, name string) error {
 	if g.HiddenTopics {
 		head += "; it also reads topics that you may not see, which count toward its backlog"
 	}
-	groups, err := w.SelectedGroups()
-	if err != nil {
-		return err
-	}
-	has, _, err := w.groupSettings(groups, name)
+	has, err := w.Cluster.GroupSettings(in, name)
 	if err != nil {
 		return err
 	}

@@ -1,10 +1,10 @@
 package security
 
 import (
-	"crypto/rand"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -12,30 +12,29 @@ import (
 
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/access"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cli"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/transport"
+	"github.com/contrailmq/contrail/ui/api"
 )
 
-// userClient runs the "user" subcommands, which work through any broker.
+// userClient runs the "user" subcommands.
 type userClient struct {
-	admin.Client
+	cluster    transport.Cluster
 	out        io.Writer
 	super      bool
 	secretFile string
 	actions    []string
 	from       []string
 	teams      []string
-	hasSecret  bool // the request contains a new secret
 }
 
 // UserCommand returns the "contrail user" command.
 func UserCommand() *cobra.Command {
 	a := &userClient{}
 	c := &cobra.Command{Use: "user", Short: "Manage users and their permissions"}
-	connect.Broker(c, &a.Addr)
+	connect.Cluster(c, &a.cluster)
 	create := a.command("create NAME", "shop", "Create a user; without --new-secret-file, a secret is generated and shown once",
 		func(args []string) error { return a.create(args[0]) })
 	create.Flags().BoolVar(&a.super, "super", false, "create a super user, which has all permissions")
@@ -52,9 +51,9 @@ func UserCommand() *cobra.Command {
 		a.command("list", "--access-key admin --secret-file data/admin.secret", "List users and their permissions", func([]string) error { return a.list() }),
 		teams,
 		a.command("enable NAME", "shop", "Enable a disabled user",
-			func(args []string) error { return a.update(args[0], map[string]string{"userStatus": "enable"}) }),
+			func(args []string) error { return a.update(args[0], api.AccessEnable) }),
 		a.command("disable NAME", "shop", "Disable a user, so that all its requests are rejected",
-			func(args []string) error { return a.update(args[0], map[string]string{"userStatus": "disable"}) }),
+			func(args []string) error { return a.update(args[0], api.AccessDisable) }),
 		a.command("delete NAME", "shop", "Delete a user and its policies",
 			func(args []string) error { return a.delete(args[0]) }),
 		a.policyCommand("allow", "Allow a user to perform actions on resources"),
@@ -86,108 +85,85 @@ func (a *userClient) policyCommand(decision, short string) *cobra.Command {
 	return c
 }
 
-// send sends a request with body encoded as JSON, and prints done if it succeeds.
-func (a *userClient) send(done string, code int32, body any, fields ...rpc.Field) error {
-	var b []byte
-	if body != nil {
-		var err error
-		b, err = json.Marshal(body)
-		if err != nil {
-			return err
-		}
-	}
-	do := admin.Do
-	if a.hasSecret {
-		do = admin.DoEncrypted
-	}
-	if _, err := do(a.Addr, code, b, fields...); err != nil {
+// change changes a user, and prints done if that succeeds.
+func (a *userClient) change(name string, c transport.UserChange, done string) error {
+	if _, err := a.cluster.ChangeUser(name, c); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintln(a.out, done)
 	return err
 }
 
-func (a *userClient) update(name string, changed map[string]string) error {
-	return a.send("user "+name+" updated", wire.UpdateUser, changed, rpc.Field{Name: "username", Value: name})
+func (a *userClient) update(name, act string) error {
+	return a.change(name, transport.UserChange{Act: act}, "user "+name+" updated")
 }
 
-// newSecret returns the secret from --new-secret-file or generates one. For a generated secret,
-// notice is the text that shows it to the user.
-func (a *userClient) newSecret() (secret, notice string, err error) {
-	a.hasSecret = true
+// putSecret makes a change with the secret in --new-secret-file, or with a generated one. In that case, notice is the text
+// that shows it to the user.
+func (a *userClient) putSecret(name string, c transport.UserChange) (notice string, err error) {
 	if a.secretFile != "" {
-		secret, err = config.ReadSecret(a.secretFile)
-		return secret, "", err
+		c.Secret, err = config.ReadSecret(a.secretFile)
+		if err == nil && c.Secret == "" { // it would be generated and printed
+			err = errors.New("the file is empty")
+		}
+		if err != nil {
+			return "", fmt.Errorf("--new-secret-file: %w", err)
+		}
 	}
-	secret = rand.Text()
-	return secret, "; its secret will not be shown again: " + secret, nil
+	generated, err := a.cluster.ChangeUser(name, c)
+	if err != nil || generated == "" {
+		return "", err
+	}
+	return "; its secret will not be shown again: " + generated, nil
 }
 
 func (a *userClient) create(name string) error {
-	secret, notice, err := a.newSecret()
-	if err != nil {
-		return fmt.Errorf("--new-secret-file: %w", err)
-	}
-	u := map[string]any{"password": secret, "userType": "Normal"}
-	if len(a.teams) > 0 {
-		u["teams"] = a.teams
-	}
-	if a.super {
-		u["userType"] = "Super"
-	} else if len(a.teams) > 0 {
+	notice, err := a.putSecret(name, transport.UserChange{Act: api.AccessCreate, Super: a.super, Teams: a.teams})
+	switch {
+	case err != nil:
+		return err
+	case a.super:
+	case len(a.teams) > 0:
 		notice += "\nas a member of " + strings.Join(a.teams, ", ") +
 			", it can read, change and delete any topics and consumer groups that its teams own; to see them, run: contrail team list"
-	} else {
+	default:
 		notice += "\nit has no permissions yet; to grant some, run: contrail user allow " + name + " Topic:... --actions Pub,Sub"
 	}
-	return a.send("user "+name+" created"+notice, wire.CreateUser, u, rpc.Field{Name: "username", Value: name})
+	_, err = fmt.Fprintln(a.out, "user "+name+" created"+notice)
+	return err
+}
+
+func (a *userClient) setSecret(name string) error {
+	notice, err := a.putSecret(name, transport.UserChange{Act: api.AccessSecret})
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(a.out, "user "+name+" has a new secret"+notice)
+	return err
 }
 
 func (a *userClient) setTeams(name string, teams []string) error {
-	body, err := json.Marshal(map[string][]string{"teams": append([]string{}, teams...)})
-	if err == nil {
-		_, err = admin.Do(a.Addr, wire.UpdateUser, body, rpc.Field{Name: "username", Value: name})
-	}
-	if err == nil {
-		_, err = fmt.Fprintf(a.out, "teams of user %s: %s\n", name, cli.ListOrDash(teams))
-	}
-	return err
+	return a.change(name, transport.UserChange{Act: api.AccessTeams, Teams: teams}, "teams of user "+name+": "+cli.ListOrDash(teams))
 }
 
 // delete first checks that the user exists, so that a mistyped name is not reported as deleted.
 func (a *userClient) delete(name string) error {
-	username := rpc.Field{Name: "username", Value: name}
-	exists, err := admin.Do(a.Addr, wire.GetUser, nil, username)
-	if err == nil && len(exists) == 0 {
-		err = fmt.Errorf("user %s does not exist", name)
-	}
+	users, err := a.cluster.Users()
 	if err != nil {
 		return err
 	}
-	return a.send("user "+name+" deleted", wire.DeleteUser, nil, username)
-}
-
-func (a *userClient) setSecret(name string) error {
-	secret, notice, err := a.newSecret()
-	if err != nil {
-		return fmt.Errorf("--new-secret-file: %w", err)
+	if !slices.ContainsFunc(users, func(u api.AccessUser) bool { return u.Name == name }) {
+		return fmt.Errorf("user %s does not exist", name)
 	}
-	return a.send("user "+name+" has a new secret"+notice, wire.UpdateUser, map[string]string{"password": secret},
-		rpc.Field{Name: "username", Value: name})
+	return a.change(name, transport.UserChange{Act: api.AccessDelete}, "user "+name+" deleted")
 }
 
 func (a *userClient) policies(name, decision string, resources []string) error {
 	if _, err := access.ParseActions(a.actions); err != nil {
 		return fmt.Errorf("--actions: %w", err)
 	}
-	entries := []admin.Policy{}
-	for _, r := range resources {
-		entries = append(entries, admin.Policy{Resource: r, Actions: a.actions, From: a.from, Decision: decision})
-	}
-	body := map[string]any{"policies": []any{map[string]any{"policyType": "Custom", "entries": entries}}}
-	return a.send(fmt.Sprintf("%s %s on %s: %s", name, strings.Join(a.actions, ","), strings.Join(resources, ", "),
-		decision), wire.CreateACL, body, rpc.Field{Name: "subject", Value: "User:" + name},
-		rpc.Field{Name: "add", Value: "true"})
+	done := fmt.Sprintf("%s %s on %s: %s", name, strings.Join(a.actions, ","), strings.Join(resources, ", "), decision)
+	return a.change(name, transport.UserChange{Act: decision, Resources: resources, Actions: a.actions, From: a.from}, done)
 }
 
 // splitResources returns the resources in args. One argument may hold several, separated by commas or semicolons, as
@@ -215,8 +191,8 @@ func (a *userClient) revoke(name string, args []string) error {
 		}
 	}
 	for _, r := range resources {
-		if err := a.send("revoked the policies of "+name+" for "+r, wire.DeleteACL, nil,
-			rpc.Field{Name: "subject", Value: "User:" + name}, rpc.Field{Name: "resource", Value: r}); err != nil {
+		change := transport.UserChange{Act: api.AccessRevoke, Resources: []string{r}}
+		if err := a.change(name, change, "revoked the policies of "+name+" for "+r); err != nil {
 			return err
 		}
 	}
@@ -224,41 +200,38 @@ func (a *userClient) revoke(name string, args []string) error {
 }
 
 func (a *userClient) list() error {
-	var users []struct {
-		Name   string   `json:"username"`
-		Type   string   `json:"userType"`
-		Status string   `json:"userStatus"`
-		Teams  []string `json:"teams"`
-	}
-	var policies []admin.UserPolicies
-	for code, into := range map[int32]any{wire.ListUsers: &users, wire.ListACLs: &policies} {
-		b, err := admin.Do(a.Addr, code, nil)
-		if err == nil {
-			err = json.Unmarshal(b, into)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	permissions := map[string][]string{}
-	for _, p := range policies {
-		for _, list := range p.Policies {
-			for _, e := range list.Entries {
-				permissions[p.Subject] = append(permissions[p.Subject], admin.FormatPolicy(&e))
-			}
-		}
+	users, err := a.cluster.Users()
+	if err != nil {
+		return err
 	}
 	w := tabwriter.NewWriter(a.out, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(w, "USER\tTYPE\tSTATUS\tMAY")
 	for _, u := range users {
-		what := permissions["User:"+u.Name]
-		for _, team := range u.Teams {
-			what = append(what, "team "+team)
+		kind, state := "Normal", api.AccessEnable
+		if u.Super {
+			kind = "Super"
 		}
-		if u.Type == "Super" {
-			what = []string{"everything"}
+		if u.Disabled {
+			state = api.AccessDisable
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", u.Name, u.Type, u.Status, cli.ListOrDash(what))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", u.Name, kind, state, cli.ListOrDash(permissionsOf(&u)))
 	}
 	return w.Flush()
+}
+
+func permissionsOf(u *api.AccessUser) (all []string) {
+	if u.Super {
+		return []string{"everything"}
+	}
+	for _, p := range u.Policies {
+		policy := admin.Policy{Resource: p.Resource, Actions: p.Actions, From: p.From}
+		if p.Deny {
+			policy.Decision = api.AccessDeny
+		}
+		all = append(all, admin.FormatPolicy(&policy))
+	}
+	for _, team := range u.Teams {
+		all = append(all, "team "+team)
+	}
+	return all
 }

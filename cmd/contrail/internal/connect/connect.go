@@ -1,21 +1,20 @@
 // Package connect decides which cluster a command works on, and how it authenticates there (ADR 28).
 //
 // The settings come from flags, the environment and a named context. A command declares the port that it uses with
-// [Broker] or [Console]. Before it runs, it gets the address of that port, which is discovered if the user gave only the
-// other one. With a [View], a command for the broker port uses the console for a team user or an API token.
+// [Broker] or [Console], or lets [Cluster] choose by the credentials. Before it runs, it gets the address of that port, which
+// is discovered if the user gave only the other one.
 // A command also declares the shared flags that it does not use, so that none is ignored silently. The package
 // starts no goroutines.
 package connect
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/transport"
 )
 
 // The names of the flags that Define adds.
@@ -47,7 +46,6 @@ const (
 	portKey    = "port"
 	offlineKey = "may work offline"
 	helpKey    = "help only"
-	tokenKey   = "accepts a token"
 )
 
 // The results of PortOf.
@@ -91,66 +89,74 @@ func declare(c *cobra.Command, port string, prepare func(*cobra.Command) error) 
 // that incomplete credentials there cannot stop a node from starting.
 func Local(c *cobra.Command) { declare(c, NoPort, nil) }
 
-// Broker declares that c and its subcommands use the broker port, whose address is stored in addr before they run. If
-// one has a --name-server flag and that is set, addr stays empty. With an API token, they fail before any request.
-func Broker(c *cobra.Command, addr *string) { declareBroker(c, addr, nil) }
-
-// declareBroker is like Broker. If v is not nil, a command that accepts a token uses the console through it.
-func declareBroker(c *cobra.Command, addr *string, v *View) {
+// Broker declares that c and its subcommands use the broker port, whose address is stored in addr before they run. With
+// an API token, they fail.
+func Broker(c *cobra.Command, addr *string) {
 	declare(c, BrokerPort, func(cmd *cobra.Command) error {
-		s, err := open(cmd)
+		cluster, err := chooseTransport(cmd)
 		if err != nil {
 			return err
 		}
-		if f := cmd.Flags().Lookup("name-server"); f != nil && f.Value.String() != "" {
-			if s.origin == "" {
-				cmd.PrintErrln("warning: --name-server is used instead of --broker and --server")
-			}
-			return nil
-		}
-		var server string
-		var session api.Session
-		if cmd.Annotations[offlineKey] == "" {
-			if server, session, err = consoleForToken(cmd.Context(), s); err != nil {
-				return err
-			}
-		}
-		if server != "" && (v == nil || cmd.Annotations[tokenKey] == "") {
-			return NeedsSecret(cmd.CommandPath())
-		}
-		if v != nil {
-			*v = View{cmd: cmd, settings: s, token: server != "", team: session.Restricted}
-			v.console.Server = server
-		}
-		switch {
-		case server != "":
-		case s.Broker != "":
-			*addr = s.Broker
-			NoEffect(cmd, "on the broker port, which needs --access-key", "token-file")
-		default:
-			*addr, err = findBroker(cmd.Context(), s.Server)
-		}
+		*addr, err = cluster.BrokerAddr()
 		return err
 	})
 }
 
-// AcceptsToken declares that commands which use a [View] can do all their work through the console.
-func AcceptsToken(commands ...*cobra.Command) {
-	for _, c := range commands {
-		annotate(c, tokenKey, "true")
+// Cluster declares that c and its subcommands use the broker port if their credentials allow that, and otherwise the console.
+// The choice is stored in cluster before they run. If one has a --name-server flag and that is set, cluster stays nil.
+func Cluster(c *cobra.Command, cluster *transport.Cluster) {
+	declare(c, BrokerPort, func(cmd *cobra.Command) (err error) {
+		*cluster, err = chooseTransport(cmd)
+		return err
+	})
+}
+
+// chooseTransport decides how a command reaches its cluster. It does so before the command's first request, so that a
+// permitted command causes no denial.
+func chooseTransport(cmd *cobra.Command) (transport.Cluster, error) {
+	ctx := cmd.Context()
+	s, err := open(cmd)
+	if err != nil {
+		return nil, err
 	}
+	if f := cmd.Flags().Lookup("name-server"); f != nil && f.Value.String() != "" {
+		if s.origin == "" {
+			cmd.PrintErrln("warning: --name-server is used instead of --broker and --server")
+		}
+		return nil, nil
+	}
+	needsCluster := cmd.Annotations[offlineKey] == ""
+	if needsCluster {
+		server, session, err := consoleForToken(ctx, s)
+		if err != nil {
+			return nil, err
+		}
+		if server != "" {
+			return transport.Console(cmd, server, session.Restricted), nil
+		}
+	}
+	addr := s.Broker
+	if addr != "" {
+		NoEffect(cmd, "on the broker port, which needs --access-key", "token-file")
+	} else if addr, err = findBroker(ctx, s.Server); err != nil {
+		return nil, err
+	}
+	if hasSecret := admin.CurrentIdentity.Load().As != nil; !hasSecret || !needsCluster {
+		return transport.BrokerPort(ctx, addr), nil
+	}
+	node, err := consoleOf(addr)
+	// A wrong secret must not count twice toward a lockout. The command's own request reports any other rejection.
+	if err != nil && (responseCode(err) == 0 || badCredentials(err)) {
+		return nil, fmt.Errorf("--broker %s: %w", addr, err)
+	}
+	if node.TeamUser == nil || !*node.TeamUser {
+		return transport.BrokerPort(ctx, addr), nil
+	}
+	return transport.TeamUser(cmd, addr, func() (string, error) { return s.consoleBeside(ctx, node.Node) }), nil
 }
 
 // MayWorkOffline declares that c needs no cluster for some arguments, so an API token must not stop it before it runs.
 func MayWorkOffline(c *cobra.Command) { annotate(c, offlineKey, "true") }
-
-// ErrNeedsSecret reports that a command got an API token, but can work only through the broker port.
-var ErrNeedsSecret = errors.New("needs a user's secret, because it uses the broker port, which does not accept API tokens")
-
-// NeedsSecret returns ErrNeedsSecret for a command or a flag.
-func NeedsSecret(what string) error {
-	return fmt.Errorf("%s %w; pass --access-key and --secret-file", what, ErrNeedsSecret)
-}
 
 // Console declares that c and its subcommands use the console, whose URL is stored in url before they run.
 func Console(c *cobra.Command, url *string) {

@@ -157,7 +157,7 @@ func describeCluster(ctx context.Context, console *apiclient.Console) (c inspect
 		teamUser = session.Restricted
 	}
 	if !teamUser {
-		err = console.GetJSON(ctx, ClusterPath, nil, &c)
+		err = console.GetJSON(ctx, clusterPath, nil, &c)
 		return c, false, err
 	}
 	var n inspect.Node
@@ -186,8 +186,8 @@ func isNode(addr string, id inspect.NodeID) bool {
 	return err == nil && c.Node.SameCluster(id)
 }
 
-// ClusterPath describes the cluster to a user with the Get permission on it.
-const ClusterPath = "/api/v1/cluster"
+// clusterPath describes the cluster to a user with the Get permission on it.
+const clusterPath = "/api/v1/cluster"
 
 const sessionPath = "/api/v1/session"
 
@@ -295,4 +295,20 @@ func checkConsole(ctx context.Context, broker string, c inspect.Console) (string
 		return "", fmt.Errorf("it listens on %s of that machine: %w; pass --server", c.Listen, err)
 	}
 	return found, nil
+}
+
+// consoleBeside returns the URL of the console, after it has checked that it belongs to the cluster of a node.
+func (s *resolved) consoleBeside(ctx context.Context, node inspect.NodeID) (string, error) {
+	server, err := s.console(ctx)
+	if err != nil {
+		return "", err
+	}
+	console := apiclient.Console{Server: server}
+	if _, err := console.Get(ctx, sessionPath, nil); err != nil {
+		return "", err
+	}
+	if !node.SameCluster(console.Node) {
+		return "", fmt.Errorf("%s: %w", server, ErrOtherCluster)
+	}
+	return server, nil
 }
