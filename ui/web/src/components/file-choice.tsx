@@ -1,4 +1,4 @@
-// The question that the server asks when a file's sheet or encoding is ambiguous.
+// The question that the server asks when a file's sheet is ambiguous or its encoding is not UTF-8.
 import { ApiError } from '../api/client'
 import type { FileOptions } from '../api/definitions'
 import { useT } from '../i18n'

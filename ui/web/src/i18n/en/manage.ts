@@ -177,7 +177,7 @@ export const manage = {
     'Only the name column is required, and an empty cell leaves its setting unchanged. “Export settings” gives you a file with all columns.',
   file: 'File',
   chooseSheet: 'Which sheet do you want to read?',
-  chooseEncoding: 'The file’s encoding is ambiguous. Choose the one in which the text looks right.',
+  chooseEncoding: 'The file is not in UTF-8. Choose the encoding in which the text looks right.',
   tooLarge: (size: string, limit: string) => `The file has ${size}, and the limit is ${limit}.`,
   onlySystem: 'The file has only system topics and groups.',
   ignored: (list: string) => `Not imported: ${list}`,

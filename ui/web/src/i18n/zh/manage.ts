@@ -167,7 +167,7 @@ export const manage: typeof english = {
   importColumns: '只有名称列是必填的，空单元格表示不修改该项。可通过“导出配置”获得包含全部列的模板。',
   file: '文件',
   chooseSheet: '要读取哪个工作表？',
-  chooseEncoding: '无法确定文件编码，请选择文字显示正常的一项。',
+  chooseEncoding: '文件不是 UTF-8 编码，请选择文字显示正常的编码。',
   tooLarge: (size, limit) => `文件大小为 ${size}，超过了 ${limit} 的上限。`,
   onlySystem: '文件中只有系统主题和系统消费组。',
   ignored: (list) => `以下内容未导入：${list}`,

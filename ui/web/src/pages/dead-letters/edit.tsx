@@ -75,7 +75,7 @@ function Form({ letter: d, id, body, close }: { letter: DeadLetter; id: string; 
               'resend',
               d.group,
               String(d.offset),
-              '--groups',
+              '--broker-group',
               d.broker,
               ...(again ? ['--again'] : []),
               ...editFlags(change),

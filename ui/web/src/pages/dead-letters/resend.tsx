@@ -313,7 +313,7 @@ function ResendCommands({ group, letters, again }: { group: string; letters: Res
     'resend',
     group,
     ...some.map((d) => String(d.offset)),
-    '--groups',
+    '--broker-group',
     some[0].broker,
     ...(again ? ['--again'] : []),
   ]

@@ -372,7 +372,7 @@ function ResetCommands({ group, request, moves }: { group: string; request: Rese
         request.topic,
         ...to,
         ...(request.queueId !== undefined && request.queueId !== null
-          ? ['--queue', String(request.queueId), '--groups', request.brokerGroup!]
+          ? ['--queue', String(request.queueId), '--broker-group', request.brokerGroup!]
           : []),
         ...(moves ? ['--yes'] : []),
       ]

@@ -45,7 +45,16 @@ export function DecideDialog({ half: h, outcome, close }: { half: Transaction; o
       {!state.done && (
         <CopyCommandButtons
           cli={brokerCli(
-            ['txn', outcome, '--groups', h.broker, '--offset', String(h.halfOffset), '--position', String(h.position)],
+            [
+              'txn',
+              outcome,
+              '--broker-group',
+              h.broker,
+              '--offset',
+              String(h.halfOffset),
+              '--position',
+              String(h.position),
+            ],
             broker,
           )}
           path="/transactions/decide"
