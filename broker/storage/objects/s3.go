@@ -124,11 +124,7 @@ func (s *s3Store) Put(ctx context.Context, name string, r io.Reader, size int64)
 
 // checkAbsent returns ErrExists if the object exists.
 func (s *s3Store) checkAbsent(ctx context.Context, name string) error {
-	client, err := s.client(ctx)
-	if err != nil {
-		return err
-	}
-	_, err = client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &s.Bucket, Key: new(s.key(name))})
+	_, err := s.client(ctx).HeadObject(ctx, &s3.HeadObjectInput{Bucket: &s.Bucket, Key: new(s.key(name))})
 	s.noteVendor(responseOf(err).Header)
 	if err = s.translateError(name, err); errors.Is(err, ErrNotFound) {
 		return nil
@@ -148,11 +144,7 @@ func (s *s3Store) Get(ctx context.Context, name string, from, size int64) (io.Re
 	case from > 0:
 		request.Range = new(fmt.Sprintf("bytes=%d-", from))
 	}
-	client, err := s.client(ctx)
-	if err != nil {
-		return nil, err
-	}
-	object, err := client.GetObject(ctx, request)
+	object, err := s.client(ctx).GetObject(ctx, request)
 	if err != nil {
 		return nil, s.translateError(name, err)
 	}
@@ -165,14 +157,10 @@ func (s *s3Store) Get(ctx context.Context, name string, from, size int64) (io.Re
 
 // List implements Store.
 func (s *s3Store) List(ctx context.Context, directory string) ([]Object, error) {
-	client, err := s.client(ctx)
-	if err != nil {
-		return nil, err
-	}
 	var out []Object
 	prefix := s.key(directory) + "/"
 	request := &s3.ListObjectsV2Input{Bucket: &s.Bucket, Prefix: &prefix, Delimiter: new("/")}
-	for pages := s3.NewListObjectsV2Paginator(client, request); pages.HasMorePages(); {
+	for pages := s3.NewListObjectsV2Paginator(s.client(ctx), request); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
 			return nil, s.translateError(directory, err)
@@ -192,11 +180,7 @@ func (s *s3Store) List(ctx context.Context, directory string) ([]Object, error) 
 
 // Delete implements Store.
 func (s *s3Store) Delete(ctx context.Context, name string) error {
-	client, err := s.client(ctx)
-	if err != nil {
-		return err
-	}
-	_, err = client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &s.Bucket, Key: new(s.key(name))})
+	_, err := s.client(ctx).DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &s.Bucket, Key: new(s.key(name))})
 	err = s.translateError(name, err)
 	if errors.Is(err, ErrNotFound) {
 		return nil

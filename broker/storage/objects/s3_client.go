@@ -3,7 +3,6 @@ package objects
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"time"
@@ -52,25 +51,18 @@ func omitAcceptEncoding(stack *middleware.Stack) error {
 }
 
 // client returns a client for one request, with the current credentials.
-func (s *s3Store) client(ctx context.Context) (*s3.Client, error) {
+func (s *s3Store) client(ctx context.Context) *s3.Client {
 	options := s.options.Copy()
-	var err error
-	options.Credentials, err = s.keys.provider(ctx)
-	if err != nil {
-		return nil, err
-	}
-	options.Region, err = s.bucketRegion(ctx, options)
-	if err != nil {
-		return nil, err
-	}
-	return s3.New(options), nil
+	options.Credentials = s.keys.provider(ctx)
+	options.Region = s.bucketRegion(ctx, options)
+	return s3.New(options)
 }
 
 // bucketRegion returns the configured region. Without one, it asks Amazon, which names a bucket's region even in a
 // redirect or a denial.
-func (s *s3Store) bucketRegion(ctx context.Context, options s3.Options) (string, error) {
+func (s *s3Store) bucketRegion(ctx context.Context, options s3.Options) string {
 	if known := s.region.Load(); known != nil {
-		return *known, nil
+		return *known
 	}
 	options.Region = defaultRegion
 	bucket, err := s3.New(options).HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &s.Bucket})
@@ -78,12 +70,11 @@ func (s *s3Store) bucketRegion(ctx context.Context, options s3.Options) (string,
 	if err == nil {
 		region = aws.ToString(bucket.BucketRegion)
 	}
-	if region == "" {
-		// The cause is not wrapped, so that a missing bucket does not look like a missing object.
-		return "", fmt.Errorf("cannot find the region of bucket %s; check its name, or set AWS_REGION: %v", s.Bucket, err)
+	if region == "" { // the caller's request fails too, and tells why
+		return defaultRegion
 	}
 	s.region.Store(&region)
-	return region, nil
+	return region
 }
 
 // responseOf returns the HTTP response that caused err, or an empty one.

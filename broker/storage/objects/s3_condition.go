@@ -1,7 +1,6 @@
 package objects
 
 import (
-	"context"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -26,24 +25,20 @@ type requestOption = func(*s3.Options)
 
 // ifAbsent calls write with the condition that the object does not exist. If the server does not support the condition, it
 // calls write again without it, and leaves it out from then on.
-func (s *s3Store) ifAbsent(ctx context.Context, kind writeKind, write func(*s3.Client, ...requestOption) error) error {
-	client, err := s.client(ctx)
-	if err != nil {
-		return err
-	}
+func (s *s3Store) ifAbsent(kind writeKind, write func(...requestOption) error) error {
 	vendorHeader := s.vendorHeader.Load()
 	if s.unconditional[putObject].Load() || s.unconditional[kind].Load() || kind == startUpload && vendorHeader == nil {
-		return write(client)
+		return write()
 	}
 	condition := smithyhttp.SetHeaderValue("If-None-Match", "*")
 	if vendorHeader != nil {
 		condition = smithyhttp.SetHeaderValue(*vendorHeader, "true")
 	}
-	rejection := write(client, s3.WithAPIOptions(condition))
+	rejection := write(s3.WithAPIOptions(condition))
 	if !mayRejectCondition(rejection) {
 		return rejection
 	}
-	err = write(client)
+	err := write()
 	if err == nil && !s.unconditional[kind].Swap(true) {
 		slog.Warn("the S3 server does not implement conditional writes, so nothing prevents another cluster that uses the "+
 			"same prefix from overwriting objects", "bucket", s.Bucket, "prefix", s.Prefix, "multipart", kind != putObject, "err", rejection)

@@ -32,22 +32,20 @@ type renewedCredentials struct {
 	missing atomic.Pointer[error] // why requests are unsigned, or nil
 }
 
-// provider returns the credentials for one request. It fails only if ctx ends.
-func (c *renewedCredentials) provider(ctx context.Context) (aws.CredentialsProvider, error) {
+// provider returns the credentials for one request.
+func (c *renewedCredentials) provider(ctx context.Context) aws.CredentialsProvider {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !time.Now().Before(c.renewAt) {
-		if err := c.renew(ctx); err != nil {
-			return nil, err
-		}
+		c.renew(ctx)
 	}
-	if c.missing.Load() != nil {
-		return aws.AnonymousCredentials{}, nil
+	if c.missing.Load() != nil || !c.current.HasKeys() {
+		return aws.AnonymousCredentials{}
 	}
-	return credentials.StaticCredentialsProvider{Value: c.current}, nil
+	return credentials.StaticCredentialsProvider{Value: c.current}
 }
 
-func (c *renewedCredentials) renew(caller context.Context) error {
+func (c *renewedCredentials) renew(caller context.Context) {
 	ctx, cancel := context.WithTimeout(caller, lookupTimeout)
 	defer cancel()
 	found, err := c.source.lookUp(ctx)
@@ -55,18 +53,17 @@ func (c *renewedCredentials) renew(caller context.Context) error {
 		c.current = found
 		c.renewAt = renewalTime(&found, time.Now())
 		c.missing.Store(nil)
-		return nil
+		return
 	}
 	if caller.Err() != nil { // this says nothing about the source, so other requests must not pause
-		return context.Cause(caller)
+		return
 	}
 	c.renewAt = time.Now().Add(lookupPause)
 	if c.current.HasKeys() && !c.current.Expired() {
 		slog.Warn("cannot renew the bucket's credentials; using the current ones until they expire", "err", err)
-		return nil
+		return
 	}
 	c.missing.Store(&err)
-	return nil
 }
 
 // renewalTime returns when 80% of the credentials' lifetime will have passed. Permanent keys are looked up for every

@@ -32,8 +32,8 @@ func (s *s3Store) upload(ctx context.Context, key string, r io.Reader, size int6
 	if int64(len(b)) != size {
 		return fmt.Errorf("read %d bytes from the source, expected %d", len(b), size)
 	}
-	return s.ifAbsent(ctx, putObject, func(client *s3.Client, condition ...requestOption) error {
-		_, err := client.PutObject(ctx, &s3.PutObjectInput{Bucket: &s.Bucket, Key: &key, Body: bytes.NewReader(b),
+	return s.ifAbsent(putObject, func(condition ...requestOption) error {
+		_, err := s.client(ctx).PutObject(ctx, &s3.PutObjectInput{Bucket: &s.Bucket, Key: &key, Body: bytes.NewReader(b),
 			ContentType: new(contentType), ContentMD5: checksum(b)}, condition...)
 		return err
 	})
@@ -43,9 +43,9 @@ func (s *s3Store) upload(ctx context.Context, key string, r io.Reader, size int6
 // then be repeated without reading r again.
 func (s *s3Store) uploadInParts(ctx context.Context, key string, r io.Reader, size int64) error {
 	var started *s3.CreateMultipartUploadOutput
-	err := s.ifAbsent(ctx, startUpload, func(client *s3.Client, condition ...requestOption) (err error) {
+	err := s.ifAbsent(startUpload, func(condition ...requestOption) (err error) {
 		request := &s3.CreateMultipartUploadInput{Bucket: &s.Bucket, Key: &key, ContentType: new(contentType)}
-		started, err = client.CreateMultipartUpload(ctx, request, condition...)
+		started, err = s.client(ctx).CreateMultipartUpload(ctx, request, condition...)
 		return err
 	})
 	if err != nil {
@@ -53,8 +53,8 @@ func (s *s3Store) uploadInParts(ctx context.Context, key string, r io.Reader, si
 	}
 	parts, err := s.putParts(ctx, key, started.UploadId, r, size)
 	if err == nil {
-		err = s.ifAbsent(ctx, completeUpload, func(client *s3.Client, condition ...requestOption) error {
-			_, err := client.CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{Bucket: &s.Bucket, Key: &key,
+		err = s.ifAbsent(completeUpload, func(condition ...requestOption) error {
+			_, err := s.client(ctx).CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{Bucket: &s.Bucket, Key: &key,
 				UploadId: started.UploadId, MultipartUpload: &types.CompletedMultipartUpload{Parts: parts}}, condition...)
 			return err
 		})
@@ -69,9 +69,7 @@ func (s *s3Store) uploadInParts(ctx context.Context, key string, r io.Reader, si
 func (s *s3Store) abort(ctx context.Context, key string, id *string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
 	defer cancel()
-	if client, err := s.client(ctx); err == nil {
-		_, _ = client.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &s.Bucket, Key: &key, UploadId: id})
-	}
+	_, _ = s.client(ctx).AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &s.Bucket, Key: &key, UploadId: id})
 }
 
 func (s *s3Store) putParts(ctx context.Context, key string, id *string, r io.Reader, size int64) ([]types.CompletedPart, error) {
@@ -82,11 +80,7 @@ func (s *s3Store) putParts(ctx context.Context, key string, id *string, r io.Rea
 		if n, err := io.ReadFull(r, b); err != nil {
 			return nil, fmt.Errorf("read %d bytes from the source, expected %d: %w", done+int64(n), size, err)
 		}
-		client, err := s.client(ctx) // the credentials may have been renewed since the last part
-		if err != nil {
-			return nil, err
-		}
-		part, err := client.UploadPart(ctx, &s3.UploadPartInput{Bucket: &s.Bucket, Key: &key, UploadId: id,
+		part, err := s.client(ctx).UploadPart(ctx, &s3.UploadPartInput{Bucket: &s.Bucket, Key: &key, UploadId: id,
 			PartNumber: &number, Body: bytes.NewReader(b), ContentMD5: checksum(b)})
 		if err != nil {
 			return nil, err
