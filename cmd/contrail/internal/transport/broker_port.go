@@ -92,27 +92,23 @@ type plannedBrokers struct {
 
 func (b plannedBrokers) Groups([]string) ([]inspect.BrokerGroup, error) { return b.brokerGroups, nil }
 
-func (b plannedBrokers) Catalog(in *inspect.BrokerGroup, _ []string) (manage.Catalog, error) {
-	found := manage.Catalog{Topics: map[string]catalog.Topic{}, Groups: map[string]catalog.Group{}}
-	for _, t := range b.applying.Topics {
-		has, source, err := admin.TopicSettings([]inspect.BrokerGroup{*in}, t.Name)
-		if err != nil {
-			return found, err
-		}
-		if source != "" {
-			found.Topics[t.Name] = has[source]
-		}
+func (b plannedBrokers) Catalog(in *inspect.BrokerGroup, _ []string) (found manage.Catalog, err error) {
+	if len(b.applying.Topics) > 0 {
+		found.Topics, err = lookUp(in, b.applying.Topics[0].Name, admin.TopicSettings)
+	} else {
+		found.Groups, err = lookUp(in, b.applying.Groups[0].Name, admin.ConsumerSettings)
 	}
-	for _, g := range b.applying.Groups {
-		has, source, err := admin.ConsumerSettings([]inspect.BrokerGroup{*in}, g.Name)
-		if err != nil {
-			return found, err
-		}
-		if source != "" {
-			found.Groups[g.Name] = has[source]
-		}
+	return found, err
+}
+
+// lookUp returns the settings that a broker group has for a name, as a table of a manage.Catalog.
+func lookUp[T any](in *inspect.BrokerGroup, name string,
+	read func([]inspect.BrokerGroup, string) (map[string]T, string, error)) (map[string]T, error) {
+	has, source, err := read([]inspect.BrokerGroup{*in}, name)
+	if source == "" {
+		return nil, err
 	}
-	return found, nil
+	return map[string]T{name: has[source]}, nil
 }
 
 func (p *brokerPort) Apply(in Selection, r *manage.ApplyDefinitions) (manage.ResourceChange, error) {
