@@ -23,6 +23,7 @@ import (
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/consumption"
 	"github.com/contrailmq/contrail/ui/server/messages"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func offsetsOf(letters []inspect.DeadLetter) (out []string) {
@@ -259,7 +260,7 @@ func TestCloneOffsets(t *testing.T) {
 
 func TestTheNewestOfManyTransactionsIsFound(t *testing.T) {
 	o := &fakeOperator{}
-	for i := range 10 * call.MaxLimit {
+	for i := range 10 * api.MaxLimit {
 		o.halves = append(o.halves, inspect.Transaction{Topic: "orders", Keys: fmt.Sprint("k", i), UniqKey: fmt.Sprint("ID", i)})
 	}
 	c, newest := newConsole(t, withOperator(o)), o.halves[len(o.halves)-1]
@@ -348,7 +349,7 @@ func TestClientQueries(t *testing.T) {
 func TestRejectedActions(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(1, "broker-a")}
 	c := newConsole(t, withOperator(o))
-	closed := newConsole(t, func(to *call.Options) { withOperator(o)(to); to.NoChanges = "console.actions is false" })
+	closed := newConsole(t, func(to *sources.Options) { withOperator(o)(to); to.NoChanges = "console.actions is false" })
 	many := strings.Repeat(`{"broker":"broker-a","offset":0},`, messages.MaxResend) + `{"broker":"broker-a","offset":0}`
 	queues := strings.Repeat(`{"brokerGroup":"broker-a","topic":"t","queueId":0,"offset":0},`, consumption.MaxResetQueues) +
 		`{"brokerGroup":"broker-a","topic":"t","queueId":0,"offset":0}`

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // sealingRegistry is the infoRegistry of the tests that store secrets.
@@ -23,10 +23,10 @@ func (*infoRegistry) Unseal(_ string, b []byte) (string, error) { return string(
 // alertingConsole has the users of deniedConsole.
 func alertingConsole(t *testing.T) (*console, *sealingRegistry) {
 	r := &sealingRegistry{}
-	return newConsole(t, func(o *call.Options) {
+	return newConsole(t, func(o *sources.Options) {
 		withOperator(&fakeOperator{})(o)
 		o.Registry = r
-		o.People = &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true, Mark: "1"}, "ann": {Name: "ann", MayChange: true, Mark: "1"}}}
+		o.People = &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true, Mark: "1"}, "ann": {Name: "ann", MayChange: true, Mark: "1"}}}
 	}), r
 }
 

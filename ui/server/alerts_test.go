@@ -8,7 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // fakeAlerts serves a fixed view and records actions.
@@ -43,7 +43,7 @@ func withAlerts(t *testing.T) (*console, *fakeAlerts) {
 	for _, s := range engine.Defaults() {
 		f.view.Rules = append(f.view.Rules, engine.RuleState{Setting: s})
 	}
-	return newConsole(t, func(o *call.Options) { o.Alerts, o.Operator = f, &fakeOperator{} }), f
+	return newConsole(t, func(o *sources.Options) { o.Alerts, o.Operator = f, &fakeOperator{} }), f
 }
 
 func TestListAlerts(t *testing.T) {
@@ -112,7 +112,7 @@ func TestAlertActions(t *testing.T) {
 		wantProblem(t, post(c, "/alerts/c/acknowledge", `{}`), status)
 	}
 	f.acts = nil
-	closed := newConsole(t, func(o *call.Options) { o.Alerts, o.NoChanges = f, "console.actions is false" })
+	closed := newConsole(t, func(o *sources.Options) { o.Alerts, o.NoChanges = f, "console.actions is false" })
 	wantProblem(t, post(closed, "/alerts/c/acknowledge", `{}`), 403, "console.actions")
 	if w := post(c, "/alerts/c/acknowledge", `{}`, "Sec-Fetch-Site", "cross-site"); w.Code != 403 || len(f.acts) != 0 {
 		t.Errorf("another origin: %d, %+v", w.Code, f.acts)

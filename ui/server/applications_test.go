@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 type fixedApplications struct{ d *applications.Directory }
@@ -26,7 +26,7 @@ func TestMapOfApplicationsReadsNoSample(t *testing.T) {
 	f := &mappedTrail{sampledTrail: &sampledTrail{fakeTrail: &fakeTrail{}}, traffic: trail.Traffic{
 		Sent:  []trail.ClientCount{{Topic: "orders", Group: "checkout", Count: 60}},
 		Taken: []trail.ClientCount{{Topic: "orders", Group: "billing", Client: "c1", Count: 60}}}}
-	c := newConsole(t, func(o *call.Options) { o.ReadTrail, o.ApplicationSource = reading(f), shopApplications() })
+	c := newConsole(t, func(o *sources.Options) { o.ReadTrail, o.ApplicationSource = reading(f), shopApplications() })
 	got := decode[api.TrafficMap](t, c.get(t, "/api/v1/map?level=applications"))
 	if lines := got.Applications.Direct.Lines; got.Answer != trail.Found || len(lines) != 1 || lines[0].From != "web" ||
 		lines[0].To != "shop" || len(f.samples) > 0 {
@@ -39,7 +39,7 @@ func TestMapOfApplicationsReadsNoSample(t *testing.T) {
 }
 
 func TestMergingIntoAMistypedApplicationFails(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		withOperator(&fakeOperator{})(o)
 		o.Registry, o.ApplicationSource = &sealingRegistry{}, fixedApplications{applications.NewDirectory(true,
 			&applications.Application{Name: "shop", Source: applications.ByGroups, Instances: []applications.Instance{{ID: "c1", Host: "a", Clients: []string{"c1"}}}},

@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // fakeAudit keeps the records that it is given, and responds to searches with one of its pages at a time.
@@ -58,11 +59,11 @@ func (f *fakeAudit) take() string {
 // auditedConsole has the super user root, and ann, who may neither change anything nor read messages.
 func auditedConsole(t *testing.T) (*console, *fakeAudit) {
 	log := &fakeAudit{}
-	return newConsole(t, func(o *call.Options) {
+	return newConsole(t, func(o *sources.Options) {
 		withOperator(&fakeOperator{letters: lettersOf(2, "broker-a")})(o)
 		o.Audit, o.Registry, o.Cluster = log, &sealingRegistry{}, &fakeCluster{}
 		o.Controls = &fakeControls{}
-		o.People = &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true}, "ann": {Name: "ann"}}}
+		o.People = &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true}, "ann": {Name: "ann"}}}
 	}), log
 }
 
@@ -166,9 +167,9 @@ func TestAuditRecords(t *testing.T) {
 
 func TestTokensAndProviderSignInsAreAudited(t *testing.T) {
 	log := &fakeAudit{}
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		o.Audit, o.Registry, o.Cluster, o.Provider = log, &sealingRegistry{}, &fakeCluster{}, &fakeProvider{}
-		o.People = &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true}}}
+		o.People = &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true}}}
 	})
 	signInAt(t, c, "/", codeOf("1", "ann", "root"))
 	signInAt(t, c, "/", codeOf("2", "eve"))
@@ -221,7 +222,7 @@ func TestAuditNamesTheInterface(t *testing.T) {
 
 func TestSearchAudit(t *testing.T) {
 	log := &fakeAudit{}
-	c := newConsole(t, func(o *call.Options) { o.Audit = log })
+	c := newConsole(t, func(o *sources.Options) { o.Audit = log })
 	decode[audit.Result](t, c.get(t, "/api/v1/audit?from=2027-01-01T00:00:00Z&user=ann&kind=denial&text=+x+&limit=7&before=5-6"))
 	want := audit.Query{From: 1798761600000, User: "ann", Kind: audit.KindDenial, Text: "x", Limit: 7,
 		Before: audit.Cursor{At: 5, ID: 6}}
@@ -238,7 +239,7 @@ func TestExportAudit(t *testing.T) {
 	first := audit.Result{Next: "5-2", Records: []audit.Record{{ID: 2, At: 5, User: "=cmd()", Reason: "a,\"b\"\nc",
 		Changes: []audit.Change{{Name: "queues", Before: "4", After: "8"}}}}}
 	export := func(format string, pages ...audit.Result) (body, truncated string) {
-		w := newConsole(t, func(o *call.Options) { o.Audit = &fakeAudit{pages: pages} }).get(t, "/api/v1/audit/export?format="+format)
+		w := newConsole(t, func(o *sources.Options) { o.Audit = &fakeAudit{pages: pages} }).get(t, "/api/v1/audit/export?format="+format)
 		return strings.TrimPrefix(w.Body.String(), call.CsvStart), w.Result().Trailer.Get(api.TruncatedTrailer)
 	}
 	body, truncated := export("csv", first, audit.Result{Records: []audit.Record{{ID: 1, At: 4, User: "ann"}}})

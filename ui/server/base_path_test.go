@@ -7,14 +7,14 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/signin"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func TestBasePath(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		o.BasePath, o.Provider = "/ops/mq", &fakeProvider{}
-		o.People = &fakeUsers{by: map[string]call.User{"ann": {Name: "ann"}}}
+		o.People = &fakeUsers{by: map[string]sources.User{"ann": {Name: "ann"}}}
 		o.Static = fstest.MapFS{indexName: {Data: []byte(`<script src="/assets/a.js">`)}, "assets/a.js": {Data: []byte("js")}}
 	})
 	for _, base := range []string{"/ops/mq", ""} { // as passed on by a proxy that keeps it, and by one that removes it
@@ -41,7 +41,7 @@ func TestBasePath(t *testing.T) {
 }
 
 func TestBasePathInRedirectToHTTPS(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) { o.BasePath, o.HTTPSOnly = "/mq", true })
+	c := newConsole(t, func(o *sources.Options) { o.BasePath, o.HTTPSOnly = "/mq", true })
 	for path, want := range map[string]string{"/mq": "/mq/", "/mq/keys/a%2Fb?x=1": "/mq/keys/a%2Fb?x=1", "/mqx": "/mq/mqx"} {
 		if to := request(c, http.MethodGet, path).Header().Get("Location"); !strings.HasSuffix(to, want) {
 			t.Errorf("%s leads to %s, want %s", path, to, want)
@@ -50,7 +50,7 @@ func TestBasePathInRedirectToHTTPS(t *testing.T) {
 }
 
 func TestBasePathInLinks(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) { o.BasePath = "/mq" })
+	c := newConsole(t, func(o *sources.Options) { o.BasePath = "/mq" })
 	if body := request(c, http.MethodGet, "/mq/api/v1/explain?what=billing").Body.String(); !strings.Contains(body, `/mq/groups/billing"`) {
 		t.Errorf("the explanation has no link below the base path: %s", body)
 	}

@@ -15,10 +15,11 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // withBodies makes the topic orders searchable, with two messages.
-func withBodies(o *call.Options) {
+func withBodies(o *sources.Options) {
 	o.Ranges = func(_ context.Context, q inspect.RangeQuery, before map[string]int64) []inspect.Range {
 		var page []message.View
 		for i, body := range []string{`{"card":"4111"}`, `{"card":"4111 again"}`} {
@@ -70,7 +71,7 @@ func TestBodySearch(t *testing.T) {
 
 func TestBodySearchIsAuditedWithoutItsText(t *testing.T) {
 	log := &fakeAudit{}
-	c := newConsole(t, func(o *call.Options) { withBodies(o); o.Audit = log })
+	c := newConsole(t, func(o *sources.Options) { withBodies(o); o.Audit = log })
 	lastSearchLine(t, c.get(t, "/api/v1/topics/orders/search?text=again&from=2026-01-02T03:04:05Z&to=2026-01-03T00:00:00Z"))
 	text, _ := json.Marshal(log.records)
 	if r := log.records; len(r) != 1 || r[0].Kind != audit.KindRead || r[0].Action != "message.search" ||
@@ -81,7 +82,7 @@ func TestBodySearchIsAuditedWithoutItsText(t *testing.T) {
 
 func TestBodySearchNamesTheMessagesThatHaveYetToArrive(t *testing.T) {
 	due := []inspect.Scheduled{{Topic: "orders", Stored: time.Now().Add(-time.Minute).UnixMilli()}}
-	c := newConsole(t, func(o *call.Options) { withBodies(o); withOperator(&fakeOperator{due: due})(o) })
+	c := newConsole(t, func(o *sources.Options) { withBodies(o); withOperator(&fakeOperator{due: due})(o) })
 	got := lastSearchLine(t, c.get(t, "/api/v1/topics/orders/search?text=refund"))
 	if len(got.Gaps) != 1 || got.Gaps[0].Code != api.GapPending || strings.Contains(got.Text, "whole") {
 		t.Errorf("got %+v", got)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // indexingTrail is a trail with an index of business IDs.
@@ -20,7 +20,7 @@ func (t indexingTrail) IDHasher() *trail.IDHasher { return t.hasher }
 
 func TestTransactionsAreFilteredByKeyWhileTheTrailFails(t *testing.T) {
 	hasher, _ := trail.NewIDHasher(trail.NewIDKey())
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		withOperator(&fakeOperator{halves: []inspect.Transaction{{Group: "g", Topic: "orders", Keys: "k1", UniqKey: "A"}}})(o)
 		o.ReadTrail = reading(indexingTrail{&fakeTrail{err: errors.New("the engine died")}, hasher})
 	})

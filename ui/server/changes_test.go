@@ -10,7 +10,7 @@ import (
 
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // flowingTrail has fixed events, and a group that stopped consuming at a given time.
@@ -51,7 +51,7 @@ func TestChangesAndOnsets(t *testing.T) {
 		h(-400, "alarm", "", "A consumer group is late"), h(8, "rebalance", "billing-3@7", "a consumer joined"),
 		h(2000, "topic", "", "topic created"), h(9000, "topic", "", "older than the range"),
 	}}
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		f.fakeTrail, o.ReadTrail = o.ReadTrail(trail.Everything).(*fakeTrail), reading(f)
 		o.Broker.(*fakeBroker).groups["billing"].Queues[0].Lag = 12_000
 	})
@@ -87,7 +87,7 @@ func TestOnsetAtFirstMessage(t *testing.T) {
 	now := time.Now().UnixMicro()
 	began := (now/60e6 - 5) * 60e6 // the first message is at the start of a minute
 	f := &youngTrail{began: began}
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		f.fakeTrail, o.ReadTrail = o.ReadTrail(trail.Everything).(*fakeTrail), reading(f)
 		o.Broker.(*fakeBroker).groups["billing"].Queues[0].Lag = (now - began) / 1e5
 	})
@@ -166,7 +166,7 @@ func TestChangesParameters(t *testing.T) {
 // A posted change becomes an event with the given time, and invalid ones are rejected.
 func TestPostChange(t *testing.T) {
 	var kept []trail.Event
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		o.Operator, o.Post = &fakeOperator{}, func(h trail.Event) { kept = append(kept, h) }
 	})
 	at := time.Now().Add(-time.Hour).UnixMilli()
@@ -211,7 +211,7 @@ func TestOnlyRelatedChangesAreOfferedAsCauses(t *testing.T) {
 		e.AtMicros, e.Count, e.Text = f.stopped-8e6, 1, "changed"
 		f.events = append(f.events, trail.Repeated{Event: e, Times: 1, SinceMicros: e.AtMicros})
 	}
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		f.fakeTrail, o.ReadTrail = o.ReadTrail(trail.Everything).(*fakeTrail), reading(f)
 	})
 	got := decode[api.WhatChanged](t, c.get(t, fmt.Sprintf("/api/v1/changes?from=%d", now-3600e6)))

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/groups"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // fakeReports stores reports in memory, newest first.
@@ -34,7 +34,7 @@ func (f *fakeReports) Delete(_, id string) error {
 			return nil
 		}
 	}
-	return call.ErrNoReport
+	return sources.ErrNoReport
 }
 
 func itemOf(r *groups.Report, code string) *groups.Item {
@@ -49,7 +49,7 @@ func itemOf(r *groups.Report, code string) *groups.Item {
 func TestGroupCheck(t *testing.T) {
 	op := &fakeOperator{response: []byte("{\"jstack\":\"ConsumeMessageThread_1  TID: 41 STATE: BLOCKED\nConsumeMessageThread_1  shop.Ledger.book(Ledger.java:41)\n\"}")}
 	kept := &fakeReports{}
-	k := newConsole(t, func(o *call.Options) {
+	k := newConsole(t, func(o *sources.Options) {
 		withOperator(op)(o)
 		o.ReadTrail, o.Reports = reading(&workTrail{fakeTrail: &fakeTrail{}}), kept
 	})
@@ -86,7 +86,7 @@ func TestGroupCheck(t *testing.T) {
 
 func TestReadOnlyGroupCheck(t *testing.T) {
 	op := &fakeOperator{}
-	k := newConsole(t, func(o *call.Options) { withOperator(op)(o); o.NoChanges = "console.actions is false" })
+	k := newConsole(t, func(o *sources.Options) { withOperator(op)(o); o.NoChanges = "console.actions is false" })
 	wantProblem(t, post(k, "/groups/billing/checks", `{}`), http.StatusForbidden, "console.actions")
 	r := decode[groups.Report](t, k.get(t, "/api/v1/groups/billing/check"))
 	i := itemOf(&r, groups.ItemThreads)

@@ -10,7 +10,8 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // fakeCluster records the changes that it receives.
@@ -41,7 +42,7 @@ func (r *fakeCluster) ChangeRetention(c inspect.RetentionChange) (inspect.Retent
 type invalid struct{}
 
 func (invalid) Error() string     { return "node 9 is not in the cluster, whose nodes are [1 2 3]" }
-func (invalid) ResponseCode() int { return call.ResponseInvalid }
+func (invalid) ResponseCode() int { return problem.ResponseInvalid }
 
 func post(c *console, path, body string, header ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1:8080/api/v1"+path, strings.NewReader(body))
@@ -56,7 +57,7 @@ func post(c *console, path, body string, header ...string) *httptest.ResponseRec
 
 func TestClusterChanges(t *testing.T) {
 	rec := &fakeCluster{}
-	c := newConsole(t, func(o *call.Options) { o.Cluster = rec })
+	c := newConsole(t, func(o *sources.Options) { o.Cluster = rec })
 	for _, x := range []struct {
 		path, body string
 		want       any
@@ -83,8 +84,8 @@ func TestClusterChanges(t *testing.T) {
 // Cross-origin requests, forms and requests to a read-only console never reach the cluster.
 func TestRejectedClusterChanges(t *testing.T) {
 	rec := &fakeCluster{}
-	c := newConsole(t, func(o *call.Options) { o.Cluster = rec })
-	open := newConsole(t, func(o *call.Options) { o.Cluster, o.NoChanges = rec, "it listens on 0.0.0.0:8080" })
+	c := newConsole(t, func(o *sources.Options) { o.Cluster = rec })
+	open := newConsole(t, func(o *sources.Options) { o.Cluster, o.NoChanges = rec, "it listens on 0.0.0.0:8080" })
 	for name, x := range map[string]struct {
 		w    *httptest.ResponseRecorder
 		code int
@@ -119,4 +120,4 @@ func TestRejectedClusterChanges(t *testing.T) {
 	}
 }
 
-func (r *fakeCluster) As(string) call.Cluster { return r }
+func (r *fakeCluster) As(string) sources.Cluster { return r }

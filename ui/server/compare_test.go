@@ -10,7 +10,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // sampledTrail returns fixed samples and records its queries.
@@ -55,7 +56,7 @@ func deadLetterSample(n int, at int64, tag string) trail.Sample {
 func comparing(t *testing.T, copies trail.Sample, stored ...trail.Sample) (*console, *sampledTrail) {
 	t.Helper()
 	f := &sampledTrail{fakeTrail: &fakeTrail{}, copies: copies, stored: stored}
-	return newConsole(t, func(o *call.Options) { o.ReadTrail = reading(f) }), f
+	return newConsole(t, func(o *sources.Options) { o.ReadTrail = reading(f) }), f
 }
 
 func TestCompare(t *testing.T) {
@@ -107,9 +108,9 @@ func TestCompareWithoutData(t *testing.T) {
 	if got.Answer != trail.NotRecorded || got.Reason != "rows are gone" || got.Text != "" {
 		t.Errorf("%+v", got)
 	}
-	without := newConsole(t, func(o *call.Options) { o.ReadTrail = nil })
+	without := newConsole(t, func(o *sources.Options) { o.ReadTrail = nil })
 	got = decode[api.Comparison](t, without.get(t, "/api/v1/compare?set=dead"))
-	if got.Answer != trail.NotRecorded || got.Reason != call.NoTrailText {
+	if got.Answer != trail.NotRecorded || got.Reason != notrail.NoTrailText {
 		t.Errorf("%+v", got)
 	}
 	if h := decode[compare.HeatMap](t, without.get(t, "/api/v1/heatmap")); h.Answer != trail.NotRecorded {

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // fakeControls records the events and the unblock requests. Node 3 never confirms a change.
@@ -27,7 +27,7 @@ func (f *fakeControls) Unblock(_, _ string, r *api.UnblockQueue) (inspect.Unbloc
 
 func controlsConsole(t *testing.T) (*console, *fakeControls, *infoRegistry) {
 	f := &fakeControls{}
-	c, _, r := withDefiner(t, func(o *call.Options) { o.Controls = f })
+	c, _, r := withDefiner(t, func(o *sources.Options) { o.Controls = f })
 	c.broker.groups["billing"] = inspect.Group{Name: "billing", LagMessages: 111, Queues: []inspect.GroupQueue{
 		{Broker: "broker-a", Topic: "orders", Lag: 1}, {Broker: "broker-b", Topic: "orders", Lag: 10},
 		{Broker: "broker-b", Topic: "orders", QueueID: 1}, {Broker: "broker-a", Topic: "%RETRY%billing+orders", Lag: 100},

@@ -8,12 +8,12 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // growingBroker has one group, whose backlog grows each time it is read.
 type growingBroker struct {
-	call.Broker
+	sources.Broker
 	lag atomic.Int64
 }
 
@@ -29,7 +29,7 @@ func (b *growingBroker) InspectGroups() []inspect.Group {
 func TestSnapshotMatchesFindings(t *testing.T) {
 	report := &findings.Report{Active: []findings.Finding{{Groups: []string{"billing"}, Backlog: 7,
 		Values: map[string]string{"backlog": "7"}}}}
-	k := newConsole(t, func(o *call.Options) {
+	k := newConsole(t, func(o *sources.Options) {
 		o.Broker, o.Findings = &growingBroker{Broker: o.Broker}, func() *findings.Report { return report }
 	})
 	for _, query := range []string{"snapshot=1", "snapshot=1&group=billing"} {

@@ -12,10 +12,12 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func TestExplainWithoutTrail(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) { o.ReadTrail = nil })
+	c := newConsole(t, func(o *sources.Options) { o.ReadTrail = nil })
 	for query, want := range map[string]string{
 		"k1":              "whether any message was stored is unknown, because no trail is kept",
 		"k1&kind=message": "Whether a message has the ID k1 is unknown, because no trail is kept",
@@ -42,7 +44,7 @@ func TestBrokerGroupOfLoggedMessage(t *testing.T) {
 }
 
 func TestOmittedBrokerGroupVerdicts(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) { o.Omitted = func() []string { return []string{"broker-d"} } })
+	c := newConsole(t, func(o *sources.Options) { o.Omitted = func() []string { return []string{"broker-d"} } })
 	c.trail.life = lifeWith(trail.Message{ID: "ID1", Broker: "broker-d", Topic: "orders", QueueID: 1})
 	l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if v := l.Verdicts[0]; v.State != verdict.Unknown || v.Because != trail.GapOmitted || len(l.Gaps) != 1 {
@@ -61,7 +63,7 @@ func TestMissingChecksumsAreReadFromLog(t *testing.T) {
 		var rows []trail.Message
 		for i, body := range []string{"paid", second} {
 			v := c.broker.store(int64(1000+i), int64(i), 0, []byte(body), "UNIQ_KEY", "ID"+call.Itoa(i))
-			m := call.FromLog(v, c.broker.node)
+			m := fromlog.FromLog(v, c.broker.node)
 			m.BodySum = 0
 			rows = append(rows, m)
 		}

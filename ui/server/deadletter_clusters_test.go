@@ -9,7 +9,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // These dead letters have two causes: the tag refund, and the currency CHF, which is a property
@@ -17,7 +18,7 @@ import (
 func TestDeadLetterClusters(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(300, "broker-a")}
 	f := &sampledTrail{fakeTrail: &fakeTrail{}, stored: []trail.Sample{consumedSample(200, 5000, "paid")}}
-	c := newConsole(t, func(p *call.Options) { withOperator(o)(p); p.ReadTrail = reading(f) })
+	c := newConsole(t, func(p *sources.Options) { withOperator(o)(p); p.ReadTrail = reading(f) })
 	for i := range o.letters["broker-a"] {
 		d := &o.letters["broker-a"][i]
 		d.Tags, d.Topic, d.Keys = "paid", "orders", ""
@@ -52,7 +53,7 @@ func TestDeadLetterClusters(t *testing.T) {
 func TestDeadLetterClustersByBody(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(300, "broker-a")}
 	f := &sampledTrail{fakeTrail: &fakeTrail{}, stored: []trail.Sample{consumedSample(200, 5000, "paid")}}
-	c := newConsole(t, func(p *call.Options) { withOperator(o)(p); p.ReadTrail = reading(f) })
+	c := newConsole(t, func(p *sources.Options) { withOperator(o)(p); p.ReadTrail = reading(f) })
 	for i := range o.letters["broker-a"] {
 		d := &o.letters["broker-a"][i]
 		d.Tags, d.Topic, d.Keys = "paid", "orders", ""
@@ -78,13 +79,13 @@ func TestDeadLetterClustersByBody(t *testing.T) {
 
 func TestDeadLetterClustersWithoutTrail(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(60, "broker-a", "broker-b")}
-	c := newConsole(t, func(p *call.Options) { withOperator(o)(p); p.ReadTrail = nil })
+	c := newConsole(t, func(p *sources.Options) { withOperator(o)(p); p.ReadTrail = nil })
 	got := decode[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters"))
 	sum := 0
 	for _, x := range got.Clusters {
 		sum += x.Letters
 	}
-	if sum != 120 || len(got.Clusters) < 2 || got.Reason != call.NoTrailText || got.Compared != 0 {
+	if sum != 120 || len(got.Clusters) < 2 || got.Reason != notrail.NoTrailText || got.Compared != 0 {
 		t.Errorf("%+v", got)
 	}
 	o.letters["broker-a"], o.letters["broker-b"] = o.letters["broker-a"][:2], nil

@@ -17,7 +17,8 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // fakeDefiner plans each entry as a change in two broker groups. It fails for the topic "flaky" in the second.
@@ -29,8 +30,8 @@ func (f *fakeDefiner) Definitions(bool, ...string) (api.Definitions, error) {
 	return api.Definitions{Topics: []api.TopicDefinition{{Name: "orders", Queues: new(int32(4))}}}, nil
 }
 
-func (f *fakeDefiner) step(i int, name, action string) call.Step {
-	return call.Step{
+func (f *fakeDefiner) step(i int, name, action string) sources.Step {
+	return sources.Step{
 		ResourceChange: api.ResourceChange{Kind: api.KindTopic, Name: name, Index: i, Action: action, NeedsForce: name == "busy",
 			Pending: []string{"a", "b"}},
 		Apply: func(in string) error {
@@ -42,7 +43,7 @@ func (f *fakeDefiner) step(i int, name, action string) call.Step {
 		}}
 }
 
-func (f *fakeDefiner) PlanApply(r *api.ApplyDefinitions) (steps []call.Step, err error) {
+func (f *fakeDefiner) PlanApply(r *api.ApplyDefinitions) (steps []sources.Step, err error) {
 	for i, d := range r.Topics {
 		action := api.ActionUpdate
 		if r.Mode == api.ModeCreate {
@@ -53,7 +54,7 @@ func (f *fakeDefiner) PlanApply(r *api.ApplyDefinitions) (steps []call.Step, err
 	return steps, nil
 }
 
-func (f *fakeDefiner) PlanDelete(r *api.DeleteDefinitions) (steps []call.Step, err error) {
+func (f *fakeDefiner) PlanDelete(r *api.DeleteDefinitions) (steps []sources.Step, err error) {
 	for i, name := range r.Topics {
 		step := f.step(i, name, api.ActionDelete)
 		if name == "gone" {
@@ -65,12 +66,12 @@ func (f *fakeDefiner) PlanDelete(r *api.DeleteDefinitions) (steps []call.Step, e
 }
 
 func (f *fakeDefiner) ParseMetadata([]byte) (api.ParsedDefinitions, error) {
-	return api.ParsedDefinitions{}, rejection{call.ResponseInvalid, "invalid JSON"}
+	return api.ParsedDefinitions{}, rejection{problem.ResponseInvalid, "invalid JSON"}
 }
 
 // infoRegistry is a Registry in memory.
 type infoRegistry struct {
-	call.NoRegistry
+	sources.NoRegistry
 	mu    sync.Mutex
 	state registry.State
 }
@@ -91,9 +92,9 @@ func (r *infoRegistry) Change(_ context.Context, c *registry.Change) error {
 	return err
 }
 
-func withDefiner(t *testing.T, change func(*call.Options)) (*console, *fakeOperator, *infoRegistry) {
+func withDefiner(t *testing.T, change func(*sources.Options)) (*console, *fakeOperator, *infoRegistry) {
 	o, r := &fakeOperator{}, &infoRegistry{}
-	return newConsole(t, func(options *call.Options) {
+	return newConsole(t, func(options *sources.Options) {
 		if options.Operator, options.Registry = o, r; change != nil {
 			change(options)
 		}
@@ -175,9 +176,9 @@ func (denyingUsers) MayChangeTopic(_, topic string, _ netip.Addr) error {
 }
 
 func TestBatchesHonorPoliciesAndReadOnlyConsoles(t *testing.T) {
-	users := denyingUsers{&fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true}}}}
-	guarded, o, _ := withDefiner(t, func(o *call.Options) { o.People = users })
-	readOnly, _, _ := withDefiner(t, func(o *call.Options) { o.NoChanges = "console.actions is false" })
+	users := denyingUsers{&fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true}}}}
+	guarded, o, _ := withDefiner(t, func(o *sources.Options) { o.People = users })
+	readOnly, _, _ := withDefiner(t, func(o *sources.Options) { o.NoChanges = "console.actions is false" })
 	auth := "Basic " + base64.StdEncoding.EncodeToString([]byte("root:rootroot"))
 	for path, body := range map[string]string{
 		"/definitions/apply":  `{"mode":"merge","topics":[{"name":"orders"},{"name":"payroll"}]}`,

@@ -7,7 +7,9 @@ import (
 	"net/netip"
 
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 	"github.com/contrailmq/contrail/ui/server/signin"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // This file lends the API's rules to the node's other parts.
@@ -15,13 +17,13 @@ import (
 // Identifier returns a function that authenticates a request to another port by its API token or its Basic credentials. With an
 // error, it returns the HTTP status.
 func Identifier(people People, registry Registry, log *slog.Logger) func(*http.Request) (user string, from netip.Addr, status int, err error) {
-	auth := signin.NewAuthenticator(&call.Options{People: people, Registry: registry, Log: log}, nil)
+	auth := signin.NewAuthenticator(&sources.Options{People: people, Registry: registry, Log: log}, nil)
 	return func(r *http.Request) (string, netip.Addr, int, error) {
 		user, err := auth.Credentials(r)
-		if p, ok := errors.AsType[*call.Problem](err); ok {
+		if p, ok := errors.AsType[*problem.Problem](err); ok {
 			return "", netip.Addr{}, p.Status, errors.New(p.Title + ": " + p.Detail + "; " + p.Next)
 		}
-		return user.Name, call.AddrOf(r), http.StatusUnauthorized, err
+		return user.Name, sources.AddrOf(r), http.StatusUnauthorized, err
 	}
 }
 

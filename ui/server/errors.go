@@ -6,14 +6,16 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // handleError is echo's error handler.
 func (s *Server) handleError(err error, c echo.Context) {
 	if c.Response().Committed {
-		s.o.Log.Warn("console: response interrupted", "id", call.RequestIDOf(c.Request()), "path", call.Clip(c.Request().URL.Path),
-			"err", call.Clip(err.Error()))
+		s.o.Log.Warn("console: response interrupted", "id", audited.RequestIDOf(c.Request()), "path", problem.Clip(c.Request().URL.Path),
+			"err", problem.Clip(err.Error()))
 		return
 	}
 	s.writeProblem(c.Response(), c.Request(), err)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/cached"
 )
 
 // One client's rejected requests must not crowd other events out of the overview.
@@ -18,21 +18,21 @@ func TestRejectionsHaveOwnLimit(t *testing.T) {
 			Count: 1}
 	}
 	c := newConsole(t, nil)
-	for i := range 2 * call.MaxEventsRead {
+	for i := range 2 * cached.MaxEventsRead {
 		c.trail.happenings = append(c.trail.happenings, refusal(i))
 	}
-	for i := range call.MaxOverviewEvents {
+	for i := range cached.MaxOverviewEvents {
 		c.trail.happenings = append(c.trail.happenings,
 			trail.Event{AtMicros: now - 1e6 - int64(i), Kind: "reset", Topic: fmt.Sprint("t", i), Count: 1})
 	}
-	for i := range 2 * call.MaxOverviewRejections {
+	for i := range 2 * cached.MaxOverviewRejections {
 		c.trail.refusals = append(c.trail.refusals, refusal(i))
 	}
 	kinds := map[string]int{}
 	for _, h := range decode[api.Overview](t, c.get(t, "/api/v1/overview")).Happenings {
 		kinds[h.Kind]++
 	}
-	if kinds["reset"] != call.MaxOverviewEvents || kinds[trail.KindRefusal] != call.MaxOverviewRejections {
+	if kinds["reset"] != cached.MaxOverviewEvents || kinds[trail.KindRefusal] != cached.MaxOverviewRejections {
 		t.Errorf("events by kind: %v", kinds)
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
-func withFindingsToMark(o *call.Options) {
+func withFindingsToMark(o *sources.Options) {
 	billing := []string{"billing"}
 	report := &findings.Report{
 		Active: []findings.Finding{
@@ -77,9 +77,9 @@ func TestNewTopicDoesNotInheritAnExpectation(t *testing.T) {
 }
 
 func TestMarkingNeedsTheRightToUpdate(t *testing.T) {
-	c, _, r := withDefiner(t, func(o *call.Options) {
+	c, _, r := withDefiner(t, func(o *sources.Options) {
 		withFindingsToMark(o)
-		o.People = &fakeUsers{by: map[string]call.User{teamUser.Name: teamUser}}
+		o.People = &fakeUsers{by: map[string]sources.User{teamUser.Name: teamUser}}
 	})
 	user := signedIn(t, c, teamUser.Name)
 	for id, want := range map[string]int{"slow": http.StatusForbidden, "surge": http.StatusNotFound} {

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func TestKeyFindings(t *testing.T) {
@@ -26,7 +26,7 @@ func TestKeyFindings(t *testing.T) {
 	report := &findings.Report{Coverage: findings.Coverage{ToMicros: time.Now().UnixMicro(), Complete: true},
 		Active: []findings.Finding{hung("billing", "refunds"), hung("mailer", "mail"), stopped("orders"),
 			stopped("mail")}}
-	k := newConsole(t, func(o *call.Options) { o.Findings = func() *findings.Report { return report } })
+	k := newConsole(t, func(o *sources.Options) { o.Findings = func() *findings.Report { return report } })
 	k.broker.topics["orders"] = inspect.Topic{Name: "orders", Groups: []string{"billing"}}
 	k.broker.groups["billing"] = inspect.Group{Name: "billing", Online: true, ConsumeEnable: true}
 	k.broker.groups["mailer"] = inspect.Group{Name: "mailer", Online: true, ConsumeEnable: true}
@@ -74,7 +74,7 @@ func TestPastRangeFindings(t *testing.T) {
 	report := &findings.Report{Coverage: findings.Coverage{ToMicros: ago(0), Complete: true},
 		Ended: []findings.Finding{{Code: findings.ConsumerSlow, Severity: findings.Major, Groups: []string{"billing"},
 			Consumers: []string{"b"}, SinceMicros: ago(40), UntilMicros: ago(30)}}}
-	k := newConsole(t, func(o *call.Options) { o.Findings = func() *findings.Report { return report } })
+	k := newConsole(t, func(o *sources.Options) { o.Findings = func() *findings.Report { return report } })
 	for minutes, want := range map[[2]int64]string{{35, 20}: findings.ConsumerSlow, {25, 20}: "", {60, 45}: "",
 		{60, 0}: ""} {
 		path := fmt.Sprintf("/api/v1/groups/billing/work?from=%d&to=%d", ago(minutes[0]), ago(minutes[1]))

@@ -14,8 +14,8 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/messages"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func TestExplanationOfATrace(t *testing.T) {
@@ -89,7 +89,7 @@ func TestExplanations(t *testing.T) {
 
 func TestAKeyIsSearchedInTheWholeTrail(t *testing.T) {
 	const day = 24 * time.Hour
-	c := newConsole(t, func(o *call.Options) { o.TrailKeepFor = 7 * day })
+	c := newConsole(t, func(o *sources.Options) { o.TrailKeepFor = 7 * day })
 	c.trail.search = func(q trail.Query) (m trail.Matches, _ error) {
 		m.Answer = trail.Nothing
 		for id, age := range map[string]time.Duration{"friday": 3 * day, "monday": time.Hour} {
@@ -174,7 +174,7 @@ func (f *findingTrail) Find(_ context.Context, q trail.FindQuery) (trail.Parts, 
 // A partial key finds the keys that contain it.
 func TestFindPartialKey(t *testing.T) {
 	f := &findingTrail{}
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		f.fakeTrail, o.ReadTrail = o.ReadTrail(trail.Everything).(*fakeTrail), reading(f)
 	})
 	got := decode[api.Found](t, c.get(t, "/api/v1/find?what=8841"))
@@ -230,7 +230,7 @@ func TestMessagesAreFoundByAKeyThatWasPastedWithQuotes(t *testing.T) {
 
 func TestAValueThatIsNotFoundCanBeScannedFor(t *testing.T) {
 	hasher, _ := trail.NewIDHasher(trail.NewIDKey())
-	c := newConsole(t, func(o *call.Options) { o.ReadTrail = reading(indexingTrail{&fakeTrail{}, hasher}) })
+	c := newConsole(t, func(o *sources.Options) { o.ReadTrail = reading(indexingTrail{&fakeTrail{}, hasher}) })
 	if e := decode[api.Explanation](t, c.get(t, "/api/v1/explain?what=CP2027")); !strings.Contains(e.Text, "scan the bodies") {
 		t.Errorf("got %s", e.Text)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // The json format has the 14 fields of Huawei Cloud's export.
@@ -116,7 +116,7 @@ func TestExportBodies(t *testing.T) {
 }
 
 func TestOmittedBrokerGroups(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		withOperator(&fakeOperator{letters: lettersOf(1, "broker-a")})(o)
 		o.Omitted = func() []string { return []string{"broker-d"} }
 	})

@@ -20,7 +20,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/cached"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 var storeHost = netip.MustParseAddrPort("127.0.0.1:10911")
@@ -117,7 +120,7 @@ func (b *fakeBroker) MessagesAt(_ context.Context, position int64) [][]byte {
 func (b *fakeBroker) Find(_ context.Context, topic, key string, unique bool) (found [][]byte, err error) {
 	for _, raw := range b.stored {
 		v, err := message.Parse(raw)
-		if err == nil && string(v.Topic()) == topic && call.UniqueKey(v) == key {
+		if err == nil && string(v.Topic()) == topic && fromlog.UniqueKey(v) == key {
 			found = append(found, raw)
 		}
 	}
@@ -174,16 +177,16 @@ func newMessage(topic string, sysFlag int32, body []byte, properties []string) m
 func reading(r trail.Reader) trail.Source { return func(trail.Scope) trail.Reader { return r } }
 
 type fakeTrail struct {
-	call.NoTrail                                 // for the queries that it does not fake
-	lifeOf       func(id string) trail.Lifecycle // if nil, life is returned for every ID
-	mu           sync.Mutex
-	queries      []trail.Query
-	ids          []string
-	search       func(trail.Query) (trail.Matches, error)
-	life         trail.Lifecycle
-	err          error
-	status       trail.Status
-	gaps         []trail.Gap
+	notrail.NoTrail                                 // for the queries that it does not fake
+	lifeOf          func(id string) trail.Lifecycle // if nil, life is returned for every ID
+	mu              sync.Mutex
+	queries         []trail.Query
+	ids             []string
+	search          func(trail.Query) (trail.Matches, error)
+	life            trail.Lifecycle
+	err             error
+	status          trail.Status
+	gaps            []trail.Gap
 
 	happenings, refusals []trail.Event // newest first; refusals holds the deduplicated rejections
 
@@ -236,7 +239,7 @@ func (f *fakeTrail) Events(_ context.Context, _, _ int64, limit int, without ...
 
 func (f *fakeTrail) Changes(ctx context.Context, q trail.ChangesQuery) ([]trail.Repeated, error) {
 	found, err := f.Events(ctx, q.FromMicros, q.ToMicros, trail.MaxChanges, "connect", "disconnect", trail.KindRefusal)
-	return call.AsRepeated(found), err
+	return cached.AsRepeated(found), err
 }
 
 func (f *fakeTrail) Flow(context.Context, trail.FlowQuery) ([]trail.Rate, error) { return nil, nil }
@@ -273,10 +276,10 @@ type console struct {
 	log    *strings.Builder
 }
 
-func newConsole(t *testing.T, change func(*call.Options)) *console {
+func newConsole(t *testing.T, change func(*sources.Options)) *console {
 	t.Helper()
 	c := &console{broker: newFakeBroker(), trail: &fakeTrail{}, log: &strings.Builder{}}
-	o := call.Options{
+	o := sources.Options{
 		Broker: c.broker, ReadTrail: reading(c.trail),
 		Log: slog.New(slog.NewTextHandler(&lockedWriter{w: c.log}, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Static: fstest.MapFS{"index.html": {Data: []byte("<!doctype html>" + strings.Repeat(" ", 300))},

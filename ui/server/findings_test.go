@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // withHungConsumer returns a console whose analyzer last ran at a given time.
@@ -25,7 +25,7 @@ func withHungConsumer(t *testing.T, analyzed time.Time) *console {
 			Topics: []string{"orders"}, Consumers: []string{"b"}, DetectedMicros: 1,
 			Values: catalog.Values("title", "consumer-silent", "group", "billing", "consumers", "b", "held", 2, "idle", 10*time.Minute),
 			Next:   findings.Statement{Code: "inspect-threads"}}}}
-	return newConsole(t, func(o *call.Options) { o.Findings = func() *findings.Report { return report } })
+	return newConsole(t, func(o *sources.Options) { o.Findings = func() *findings.Report { return report } })
 }
 
 func TestFindingIsConsistentAcrossEndpoints(t *testing.T) {
@@ -86,7 +86,7 @@ func TestFindingsOfATeam(t *testing.T) {
 	r := &sealingRegistry{}
 	r.state = *registry.Of(0, registry.Object{Kind: registry.KindGroup, Name: "billing", Spec: []byte(`{"team":"pay"}`)},
 		registry.Object{Kind: registry.KindTopic, Name: "orders", Spec: []byte(`{"team":"pay"}`)})
-	k := newConsole(t, func(o *call.Options) { o.Registry, o.Findings = r, func() *findings.Report { return report } })
+	k := newConsole(t, func(o *sources.Options) { o.Registry, o.Findings = r, func() *findings.Report { return report } })
 	got := decode[api.Findings](t, k.get(t, "/api/v1/findings?team=pay"))
 	var ids []string
 	for _, f := range got.Active {

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func TestGroupsAreSortedByTheirStatus(t *testing.T) {
@@ -22,7 +22,7 @@ func TestGroupsAreSortedByTheirStatus(t *testing.T) {
 			"g6000": {Ledger: ledger.Flow{DeadLettered: 2}}}}
 	alerts := &fakeAlerts{view: engine.View{At: time.Now(), Alerts: []engine.Alert{
 		newAlert("a", "many-retries", engine.Firing, "g7"), newAlert("b", "group-offline", engine.Pending, "g8")}}}
-	c := newConsole(t, func(o *call.Options) { o.Findings, o.Alerts = func() *findings.Report { return report }, alerts })
+	c := newConsole(t, func(o *sources.Options) { o.Findings, o.Alerts = func() *findings.Report { return report }, alerts })
 	for i := range 10_000 {
 		name := fmt.Sprint("g", i)
 		c.broker.groups[name] = inspect.Group{Name: name, Online: true, LagMessages: int64(i)}
@@ -63,7 +63,7 @@ func TestAnAlertIsAsSevereAsItsFinding(t *testing.T) {
 	alert := newAlert("a", "many-retries", engine.Firing, "billing")
 	alert.Episode = &engine.Episode{ID: "f"}
 	alerts := &fakeAlerts{view: engine.View{At: time.Now(), Alerts: []engine.Alert{alert}}}
-	c := newConsole(t, func(o *call.Options) { o.Findings, o.Alerts = func() *findings.Report { return report }, alerts })
+	c := newConsole(t, func(o *sources.Options) { o.Findings, o.Alerts = func() *findings.Report { return report }, alerts })
 	listed := decode[api.Alerts](t, c.get(t, "/api/v1/alerts")).Firing[0].Severity
 	alone := decode[api.Incident](t, c.get(t, "/api/v1/alerts/a")).Rule.Severity
 	if listed != "critical" || alone != "critical" {

@@ -10,7 +10,8 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // workTrail is a fakeTrail that also returns consumer group measurements.
@@ -54,10 +55,10 @@ func TestGroupWork(t *testing.T) {
 		{"active consumer", taken, nil, trail.Found, 20_000, "owners-shared"},
 		{"no deliveries", trail.GroupWork{}, nil, trail.Nothing, 0, "owners-steady"},
 		{"the store is down", trail.GroupWork{}, errors.New("connection refused"), trail.Failed, 0, "owners-untold"},
-		{"trail disabled", trail.GroupWork{}, call.ErrNoTrail, trail.NotRecorded, 0, "owners-trail-off"},
+		{"trail disabled", trail.GroupWork{}, notrail.ErrNoTrail, trail.NotRecorded, 0, "owners-trail-off"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			k := newConsole(t, func(o *call.Options) { o.ReadTrail = reading(&workTrail{&fakeTrail{}, c.work, c.err, nil}) })
+			k := newConsole(t, func(o *sources.Options) { o.ReadTrail = reading(&workTrail{&fakeTrail{}, c.work, c.err, nil}) })
 			g := k.broker.groups["billing"]
 			g.Members = []inspect.Member{{ClientID: "c1", Language: "JAVA"}}
 			if len(c.work.Members) > 0 {
@@ -82,7 +83,7 @@ func TestGroupWorkNotFound(t *testing.T) {
 func TestConsumerPolling(t *testing.T) {
 	op := &fakeOperator{response: []byte(`{"properties":{"PROP_THREADPOOL_CORE_SIZE":"20"},"statusTable":{` +
 		`"orders":{"consumeRT":3000,"consumeOKTPS":2,"pullRT":7},"%RETRY%billing":{"consumeRT":0}}}`)}
-	k := newConsole(t, func(o *call.Options) { o.Operator, o.ReadTrail = op, reading(&workTrail{fakeTrail: &fakeTrail{}}) })
+	k := newConsole(t, func(o *sources.Options) { o.Operator, o.ReadTrail = op, reading(&workTrail{fakeTrail: &fakeTrail{}}) })
 	g := k.broker.groups["billing"]
 	g.Members = []inspect.Member{{ClientID: "j", Language: "JAVA"}, {ClientID: "g", Language: "GO"}}
 	k.broker.groups["billing"] = g
@@ -137,7 +138,7 @@ func (f *topicsTrail) TopicEvents(_ context.Context, topics []string, _ int64) (
 // groups cause no query for topic events.
 func TestEmptyTopicNote(t *testing.T) {
 	events := &topicsTrail{workTrail: &workTrail{fakeTrail: &fakeTrail{}}}
-	k := newConsole(t, func(o *call.Options) { o.ReadTrail = reading(events) })
+	k := newConsole(t, func(o *sources.Options) { o.ReadTrail = reading(events) })
 	k.get(t, "/api/v1/groups/billing/work")
 	if len(events.named) > 0 {
 		t.Errorf("queried the events of %q", events.named)

@@ -11,7 +11,12 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/audit"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // contentSecurityPolicy restricts what the console may load. Mantine creates styles at run time,
@@ -24,10 +29,10 @@ const contentSecurityPolicy = "default-src 'self'; style-src 'self' 'unsafe-inli
 func (s *Server) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		id := strings.ToLower(rand.Text()[:12])
-		r = r.WithContext(context.WithValue(r.Context(), call.RequestIDKey{}, id))
+		r = r.WithContext(context.WithValue(r.Context(), audited.RequestIDKey{}, id))
 		setSecurityHeaders(w.Header(), id)
 		route := s.routeOf(r)
-		audited, r := call.StartAudit(w, r, s.o.Audit, func(record *audit.Record) bool { return s.describeRoute(route, record) })
+		audited, r := audited.StartAudit(w, r, s.o.Audit, func(record *audit.Record) bool { return s.describeRoute(route, record) })
 		w = audited
 		defer audited.Finish(http.StatusOK) // if the handler wrote nothing
 		defer s.recoverPanic(w, r)
@@ -39,8 +44,8 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			return
 		}
 		r, err := s.auth.Authenticate(w, r, s.isPublic(r, route.op))
-		if user := call.UserOf(r); user != nil && user.Restricted && !strings.HasPrefix(r.URL.Path, "/api/") {
-			err = call.NotForTeams(user) // metrics and profiles
+		if user := sources.UserOf(r); user != nil && user.Restricted && !strings.HasPrefix(r.URL.Path, "/api/") {
+			err = teams.NotForTeams(user) // metrics and profiles
 		}
 		if err != nil {
 			s.writeProblem(w, r, err)
@@ -48,13 +53,13 @@ func (s *Server) guard(next http.Handler) http.Handler {
 		}
 		r, stop := s.auth.WhileAllowed(r)
 		defer stop()
-		release, _, err := s.Requests.Take(call.UserOf(r))
+		release, _, err := s.Requests.Take(sources.UserOf(r))
 		if err != nil {
 			s.writeProblem(w, r, err)
 			return
 		}
 		defer release()
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(call.RequestTimeout + call.WriteTimeout))
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(api.RequestTimeout + call.WriteTimeout))
 		audited.Handled = true
 		next.ServeHTTP(w, r)
 	})
@@ -74,8 +79,8 @@ func setSecurityHeaders(h http.Header, id string) {
 // for an operation, and op is nil if the request has none.
 func (s *Server) admit(r *http.Request, op *Operation) error {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead && op == nil {
-		return &call.Problem{Status: http.StatusMethodNotAllowed, Title: "method not allowed",
-			Detail: fmt.Sprintf("method %s: expected GET or HEAD", call.Clip(r.Method)), Next: "use GET"}
+		return &problem.Problem{Status: http.StatusMethodNotAllowed, Title: "method not allowed",
+			Detail: fmt.Sprintf("method %s: expected GET or HEAD", problem.Clip(r.Method)), Next: "use GET"}
 	}
 	if n := len(r.URL.RawQuery); n > call.MaxQueryBytes {
 		return tooLong("the query", n, call.MaxQueryBytes)
@@ -84,8 +89,8 @@ func (s *Server) admit(r *http.Request, op *Operation) error {
 		return tooLong("the path", n, call.MaxPathBytes)
 	}
 	if !s.allowedHost(r) {
-		return &call.Problem{Status: http.StatusMisdirectedRequest, Title: "unknown host name",
-			Detail: fmt.Sprintf("host %q", call.Clip(r.Host)), Next: "use the node's IP address, or add the name to console.hosts"}
+		return &problem.Problem{Status: http.StatusMisdirectedRequest, Title: "unknown host name",
+			Detail: fmt.Sprintf("host %q", problem.Clip(r.Host)), Next: "use the node's IP address, or add the name to console.hosts"}
 	}
 	return nil
 }
@@ -103,8 +108,8 @@ func (s *Server) isPublic(r *http.Request, op *Operation) bool {
 	}
 }
 
-func tooLong(what string, n, limit int) *call.Problem {
-	return &call.Problem{Status: http.StatusRequestURITooLong, Title: what + " is too long",
+func tooLong(what string, n, limit int) *problem.Problem {
+	return &problem.Problem{Status: http.StatusRequestURITooLong, Title: what + " is too long",
 		Detail: fmt.Sprintf("%d bytes exceeds the limit of %d", n, limit), Next: "shorten the URL"}
 }
 
@@ -131,7 +136,7 @@ func isLocal(r *http.Request) bool {
 			return false
 		}
 	}
-	return call.AddrOf(r).IsLoopback() && r.ProtoAtLeast(1, 1)
+	return sources.AddrOf(r).IsLoopback() && r.ProtoAtLeast(1, 1)
 }
 
 // recoverPanic turns a panic into a 500 response. Only the log gets the details and the stack trace.
@@ -143,8 +148,8 @@ func (s *Server) recoverPanic(w http.ResponseWriter, r *http.Request) {
 	if p == http.ErrAbortHandler {
 		panic(p)
 	}
-	s.o.Log.Error("console: request panicked", "id", call.RequestIDOf(r), "path", call.Clip(r.URL.Path), "panic", call.Clip(fmt.Sprint(p)),
+	s.o.Log.Error("console: request panicked", "id", audited.RequestIDOf(r), "path", problem.Clip(r.URL.Path), "panic", problem.Clip(fmt.Sprint(p)),
 		"stack", string(debug.Stack()))
-	s.writeProblem(w, r, &call.Problem{Status: http.StatusInternalServerError, Title: "internal error",
+	s.writeProblem(w, r, &problem.Problem{Status: http.StatusInternalServerError, Title: "internal error",
 		Detail: "the node's log has the cause under this request ID", Next: "report this as a bug"})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // divertPlaintext responds to a plaintext request if Options.HTTPSOnly forbids it, and reports whether it did. Health
@@ -30,7 +31,7 @@ func (s *Server) divertPlaintext(w http.ResponseWriter, r *http.Request) bool {
 		http.Redirect(w, r, to.String(), http.StatusTemporaryRedirect)
 		return true
 	}
-	s.writeProblem(w, r, &call.Problem{Status: http.StatusForbidden, Title: "HTTPS is required",
+	s.writeProblem(w, r, &problem.Problem{Status: http.StatusForbidden, Title: "HTTPS is required",
 		Detail: "the request used plain HTTP, but console.tls is enforcing", Next: next})
 	return true
 }

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func overTLS(r *http.Request) { r.TLS = &tls.ConnectionState{} }
 
 func TestHTTPSOnly(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) { o.HTTPSOnly = true })
+	c := newConsole(t, func(o *sources.Options) { o.HTTPSOnly = true })
 	plain := func(*http.Request) {}
 	for _, x := range []struct {
 		path   string

@@ -21,6 +21,8 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/masking"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // A slowLedger delays the first query of each reconciliation. The tests that use it run on synctest's clock.
@@ -42,7 +44,7 @@ func (l *slowLedger) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basi
 	}
 }
 
-func slowConsole(t *testing.T, users call.People, delay time.Duration) (*console, *slowLedger) {
+func slowConsole(t *testing.T, users sources.People, delay time.Duration) (*console, *slowLedger) {
 	c, ledger := ledgerConsole(t, users)
 	slow := &slowLedger{Reader: ledger}
 	slow.delay.Store(int64(delay))
@@ -132,7 +134,7 @@ func TestJobReportsProgressAndProblems(t *testing.T) {
 			c.Progress(3, 10)
 			time.Sleep(1500 * time.Millisecond)
 			return nil, errors.Join(err, errors.New("a secret"))
-		}), view, clusterOnly, call.Metadata, onlyDenials, "Slow"}); err != nil {
+		}), view, clusterOnly, masked.Metadata, onlyDenials, "Slow"}); err != nil {
 			t.Fatal(err)
 		}
 		w := c.get(t, "/api/v1/slow", "Accept", call.MediaLines, "Accept-Encoding", "gzip")
@@ -153,7 +155,7 @@ func TestJobReportsProgressAndProblems(t *testing.T) {
 func TestInterruptedJobStopsItsQuery(t *testing.T) {
 	for name, status := range map[string]int{"client": 499, "user": http.StatusUnauthorized, "node": http.StatusServiceUnavailable} {
 		synctest.Test(t, func(t *testing.T) {
-			users := &fakeUsers{by: map[string]call.User{"bob": {Name: "bob"}}}
+			users := &fakeUsers{by: map[string]sources.User{"bob": {Name: "bob"}}}
 			c, slow := slowConsole(t, users, 30*time.Minute)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
@@ -163,7 +165,7 @@ func TestInterruptedJobStopsItsQuery(t *testing.T) {
 			case "client":
 				cancel()
 			case "user":
-				users.set(call.User{Name: "bob", Mark: "new secret"})
+				users.set(sources.User{Name: "bob", Mark: "new secret"})
 			case "node":
 				_ = c.Close()
 			}
@@ -234,7 +236,7 @@ func TestLongJobsLeaveSlotsForOthers(t *testing.T) {
 
 func TestTeamsJobIsRestrictedAndKeepsToItsShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, slow := slowConsole(t, &fakeUsers{by: map[string]call.User{teamUser.Name: teamUser}}, 20*time.Second)
+		c, slow := slowConsole(t, &fakeUsers{by: map[string]sources.User{teamUser.Name: teamUser}}, 20*time.Second)
 		c.broker.topics["bills"] = inspect.Topic{Name: "bills"}
 		team, path := signedIn(t, c, teamUser.Name), "/api/v1/reconciliation?topic=bills&group=billing"
 		wantProblem(t, request(c, http.MethodGet, statementPath, team, asJob), http.StatusNotFound)
@@ -250,7 +252,7 @@ func TestTeamsJobIsRestrictedAndKeepsToItsShare(t *testing.T) {
 
 func TestJobsResultIsThePlainResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // the clock stands still, so both responses describe the same moment
-		ledger, _ := ledgerConsole(t, &fakeUsers{by: map[string]call.User{"bob": {Name: "bob"}}})
+		ledger, _ := ledgerConsole(t, &fakeUsers{by: map[string]sources.User{"bob": {Name: "bob"}}})
 		bob := signedIn(t, ledger, "bob")
 		same := func(c *console, method, path string, change ...func(*http.Request)) string {
 			t.Helper()
@@ -270,7 +272,7 @@ func TestJobsResultIsThePlainResponse(t *testing.T) {
 		past, _ := reviewConsole(t)
 		same(past, http.MethodGet, "/review?exhaustive=1")
 		withoutRight := func(r *http.Request) {
-			*r = *r.WithContext(context.WithValue(r.Context(), call.ReadableKey{}, func(string) bool { return false }))
+			*r = *r.WithContext(context.WithValue(r.Context(), masked.ReadableKey{}, func(string) bool { return false }))
 		}
 		if got := same(past, http.MethodGet, "/review", withoutRight); strings.Contains(got, "secret") {
 			t.Errorf("the keys are not redacted: %.500s", got)

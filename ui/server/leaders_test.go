@@ -8,13 +8,13 @@ import (
 
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
 )
 
 // A lifecycle lists its leaders if leadership changed or was vacant during it.
 func TestLifecycleLeaders(t *testing.T) {
 	c := newConsole(t, nil)
-	m := call.FromLog(c.broker.store(1000, 0, 0, []byte("x"), "UNIQ_KEY", "ID1"), c.broker.node)
+	m := fromlog.FromLog(c.broker.store(1000, 0, 0, []byte("x"), "UNIQ_KEY", "ID1"), c.broker.node)
 	m.ReceivedMicros = m.AppendedMicros - 100
 	at := m.AppendedMicros
 	c.trail.life = lifeWith(m)

@@ -15,11 +15,11 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // withShop returns a console in which the team payments owns what starts with "bill", and the team shop owns orders.
-func withShop(t *testing.T, people call.People) *console {
+func withShop(t *testing.T, people sources.People) *console {
 	owners := &sealingRegistry{}
 	if err := owners.Change(t.Context(), &registry.Change{Edits: []registry.Edit{
 		{Kind: registry.KindTeam, Name: "payments", Spec: []byte(`{"topics":["bill*"],"groups":["bill*"]}`)},
@@ -28,7 +28,7 @@ func withShop(t *testing.T, people call.People) *console {
 		t.Fatal(err)
 	}
 	now := time.Now().UnixMilli()
-	return newConsole(t, func(o *call.Options) {
+	return newConsole(t, func(o *sources.Options) {
 		o.Registry, o.People = owners, people
 		b := o.Broker.(*fakeBroker)
 		for _, topic := range []inspect.Topic{{Name: "bills", Messages: 9}, {Name: "bills-eu"}, {Name: "e-bills", Messages: 1},
@@ -133,7 +133,7 @@ func TestListsWithoutParametersAreWhole(t *testing.T) {
 }
 
 func TestListsOfATeamUserCountOnlyItsOwn(t *testing.T) {
-	c := withShop(t, &fakeUsers{by: map[string]call.User{teamUser.Name: teamUser}})
+	c := withShop(t, &fakeUsers{by: map[string]sources.User{teamUser.Name: teamUser}})
 	user := signedIn(t, c, teamUser.Name)
 	for _, query := range []string{"topics?team=shop", "topics?name=orders", "topics?q=checkout", "topics?like=order",
 		"groups?topic=orders", "groups?q=orders", "groups?name=audit", "groups?right=delete"} {
@@ -155,10 +155,10 @@ func TestTeamTotals(t *testing.T) {
 }
 
 func TestProblemsListEachInvalidField(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		withOperator(&fakeOperator{})(o)
 		o.Controls = &fakeControls{}
-		o.Registry, o.People = &sealingRegistry{}, &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true}}}
+		o.Registry, o.People = &sealingRegistry{}, &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true}}}
 	})
 	root, long := signedIn(t, c, "root"), strings.Repeat("x", 600)
 	for _, x := range []struct{ path, body, want string }{

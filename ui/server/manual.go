@@ -9,8 +9,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/manual"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 const (
@@ -35,7 +35,7 @@ func (s *Server) routeManual(e *echo.Echo) error {
 		case index != nil:
 			return c.Redirect(http.StatusFound, path.Base(name)+"/")
 		case load == nil:
-			return call.NotFound("the manual has no such page", requested)
+			return problem.NotFound("the manual has no such page", requested)
 		case slash:
 			return c.Redirect(http.StatusFound, "../"+path.Base(name))
 		}

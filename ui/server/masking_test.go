@@ -10,20 +10,21 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/masking"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func TestNoContentsWithoutTheMaskingRules(t *testing.T) {
 	const secret = "CLASSIFIED"
 	r := &infoRegistry{}
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		withOperator(&fakeOperator{letters: map[string][]inspect.DeadLetter{
 			"broker-a": {{Broker: "broker-a", Group: "billing", Topic: "orders", Keys: secret}}}})(o)
 		o.Registry = r
 	})
 	c.broker.store(1000, 0, 0, []byte(secret), "UNIQ_KEY", "ID1", "KEYS", secret)
 	c.trail.happenings = []trail.Event{{Kind: trail.KindRefusal, Topic: "orders", Detail: map[string]string{trail.DetailKeys: secret}}}
-	if err := c.add(&Operation{"dump", "/topics/:topic/dump", getFile(dump), view, forTeams, call.Metadata, asExport("a"), "A"}); err != nil {
+	if err := c.add(&Operation{"dump", "/topics/:topic/dump", getFile(dump), view, forTeams, masked.Metadata, asExport("a"), "A"}); err != nil {
 		t.Fatal(err)
 	}
 	unreadable := registry.Of(1, registry.Object{Kind: masking.RegistryKind, Name: "orders", Spec: []byte(`{"keys":"maybe"}`)})

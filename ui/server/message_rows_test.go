@@ -9,7 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func TestPreviewsAreAuditedOncePerRequest(t *testing.T) {
@@ -38,7 +38,7 @@ func TestPreviewsAreAuditedOncePerRequest(t *testing.T) {
 }
 
 func TestRowRequestsAreLimited(t *testing.T) {
-	c := newConsole(t, func(*call.Options) {})
+	c := newConsole(t, func(*sources.Options) {})
 	const one = `{"id":"ID1","position":1}`
 	for _, path := range []string{"/message-previews", "/message-outcomes"} {
 		for _, refs := range []string{"", strings.Repeat(one+",", trail.MaxLifecycles) + one, `{"id":""}`, `{"id":"a","position":-1}`} {
@@ -78,7 +78,7 @@ func TestEachCountOfDeadLettersMatchesItsFilter(t *testing.T) {
 			reports.failed[d.UniqKey] = []trail.Attempt{failure("billing", fmt.Sprint("e", i%60), 1)}
 		}
 	}
-	c := newConsole(t, func(p *call.Options) { withOperator(o)(p); p.ReadTrail = reading(reports) })
+	c := newConsole(t, func(p *sources.Options) { withOperator(o)(p); p.ReadTrail = reading(reports) })
 	got := decode[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters"))
 	if got.ErrorsFailed {
 		t.Error("too many errors count as a failure, which the console retries")
@@ -111,7 +111,7 @@ func TestRetriedErrorsCountMessages(t *testing.T) {
 	reports := &reportingTrail{&fakeTrail{}, map[string][]trail.Attempt{
 		"R1": {failure("billing", "e1", 2), failure("billing", "e1", 5), failure("shipping", "e4", 6)},
 		"R2": {failure("billing", "e1", 3), failure("billing", "e2", 4), swallowed}}}
-	c := newConsole(t, func(p *call.Options) { p.ReadTrail = reading(reports) })
+	c := newConsole(t, func(p *sources.Options) { p.ReadTrail = reading(reports) })
 	var got []string
 	for _, e := range decode[api.RetriedErrors](t, c.get(t, "/api/v1/dead-letters/billing/retried")).Errors {
 		got = append(got, fmt.Sprint(e.Error.Title, " ", e.Messages, e.FirstMicros, e.LastMicros))
@@ -127,7 +127,7 @@ func TestAcknowledgedErrorsCountEachLoggedError(t *testing.T) {
 	both := duplicate
 	both.Errors = []trail.HandlerError{duplicate.Errors[0], {ID: "bug"}, {ID: "its call", Source: trail.ErrorOfCall}}
 	reports := &reportingTrail{&fakeTrail{}, map[string][]trail.Attempt{"R1": {failure("billing", "retried", 0), duplicate}, "R2": {both}}}
-	c := newConsole(t, func(p *call.Options) { p.ReadTrail = reading(reports) })
+	c := newConsole(t, func(p *sources.Options) { p.ReadTrail = reading(reports) })
 	var got []string
 	for _, e := range decode[api.RetriedErrors](t, c.get(t, "/api/v1/groups/billing/acknowledged-errors")).Errors {
 		got = append(got, fmt.Sprint(e.Error.ID, " ", e.Messages))

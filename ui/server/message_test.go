@@ -18,7 +18,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func compress(t *testing.T, kind string, plain []byte) []byte {
@@ -93,7 +94,7 @@ func lifeWith(messages ...trail.Message) trail.Lifecycle {
 func TestLifecycle(t *testing.T) {
 	c := newConsole(t, nil)
 	v := c.broker.store(1000, 0, 0, []byte("x"), "UNIQ_KEY", "ID1")
-	m := call.FromLog(v, c.broker.node)
+	m := fromlog.FromLog(v, c.broker.node)
 	m.AckedMicros, m.ReceivedMicros = m.AppendedMicros+200, m.AppendedMicros-100
 	c.trail.life = lifeWith(m)
 	l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
@@ -121,7 +122,7 @@ func TestLifecycleFromLog(t *testing.T) {
 	c := newConsole(t, nil)
 	v := c.broker.store(1000, 2, message.FlagTxCommit, []byte("x"), "UNIQ_KEY", "ID1", "KEYS", "a b", "TAGS", "t",
 		"PGROUP", "p", "traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
-	for _, id := range []string{"ID1", call.OffsetID(v)} {
+	for _, id := range []string{"ID1", fromlog.OffsetID(v)} {
 		for _, c.trail.err = range []error{nil, errors.New("away")} {
 			l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/"+id))
 			m := l.Life.Messages[0]
@@ -143,7 +144,7 @@ func TestLifecycleFromLog(t *testing.T) {
 		}
 	}
 	c.trail.err = nil
-	c.trail.life = lifeWith(call.FromLog(v, c.broker.node))
+	c.trail.life = lifeWith(fromlog.FromLog(v, c.broker.node))
 	delete(c.broker.stored, 1000)
 	l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if l.Stored != nil || l.Rebuilt || len(l.Life.Messages) != 1 {
@@ -231,7 +232,7 @@ func TestFromLog(t *testing.T) {
 				"DELAY", "0"}},
 		{"orders", "", "", "normal", []string{"RETRY_TOPIC", "before"}},
 	} {
-		m := call.FromLog(storedIn(k.topic, k.properties...), c.broker.node)
+		m := fromlog.FromLog(storedIn(k.topic, k.properties...), c.broker.node)
 		if m.Timing != k.timing || m.OriginTopic != k.origin || m.Type != k.kind ||
 			(m.Timing == "") != (m.DueMicros == 0) {
 			t.Errorf("%s: %+v", k.topic, m)
@@ -241,7 +242,7 @@ func TestFromLog(t *testing.T) {
 
 func TestSearchByTrace(t *testing.T) {
 	const id = "4bf92f3577b34da6a3ce929d0e0e4736"
-	c := newConsole(t, func(o *call.Options) { o.TraceURL = "https://jaeger.example/trace/{traceId}?x={traceId}" })
+	c := newConsole(t, func(o *sources.Options) { o.TraceURL = "https://jaeger.example/trace/{traceId}?x={traceId}" })
 	decode[trail.Matches](t, c.get(t, "/api/v1/messages?trace=Order-1"))
 	if q := c.trail.queries; len(q) != 1 || q[0].Trace != "Order-1" {
 		t.Errorf("%+v", q)
@@ -284,7 +285,7 @@ func TestSearchScheduled(t *testing.T) {
 	if m := decode[trail.Matches](t, c.get(t, "/api/v1/scheduled")); m.Answer != trail.Failed || m.Reason != "away" {
 		t.Errorf("%+v", m)
 	}
-	none := newConsole(t, func(o *call.Options) { o.ReadTrail = nil })
+	none := newConsole(t, func(o *sources.Options) { o.ReadTrail = nil })
 	if m := decode[trail.Matches](t, none.get(t, "/api/v1/scheduled")); m.Answer != trail.NotRecorded {
 		t.Errorf("%+v", m)
 	}

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/signin"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // fakeProvider takes the JSON of an identity as the authorization code.
@@ -22,22 +22,22 @@ type fakeProvider struct{ err error }
 
 func (*fakeProvider) Label() string { return "Staff login" }
 
-func (p *fakeProvider) AuthURL(_ context.Context, a *call.Attempt) (string, error) {
+func (p *fakeProvider) AuthURL(_ context.Context, a *sources.Attempt) (string, error) {
 	return "https://provider.example/auth?state=" + a.State, p.err
 }
 
-func (p *fakeProvider) Identify(_ context.Context, _ *call.Attempt, code string) (id call.Identity, err error) {
+func (p *fakeProvider) Identify(_ context.Context, _ *sources.Attempt, code string) (id sources.Identity, err error) {
 	if err = json.Unmarshal([]byte(code), &id); err == nil && len(id.Users) == 0 {
-		err = call.ErrNoAccess
+		err = sources.ErrNoAccess
 	}
 	return id, err
 }
 
 func providerConsole(t *testing.T) (*console, *fakeUsers, *fakeProvider) {
 	provider := &fakeProvider{}
-	p := &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true}, "ann": {Name: "ann"},
+	p := &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true}, "ann": {Name: "ann"},
 		"shop": {Name: "shop", Restricted: true, MayChange: true, Teams: []string{"shop"}}}}
-	return newConsole(t, func(o *call.Options) { o.People, o.Provider, o.Cluster = p, provider, &fakeCluster{} }), p, provider
+	return newConsole(t, func(o *sources.Options) { o.People, o.Provider, o.Cluster = p, provider, &fakeCluster{} }), p, provider
 }
 
 // signInAt runs the flow, in which the provider adds query to the callback. It returns the page at which the browser
@@ -61,7 +61,7 @@ func signInAt(t *testing.T, c *console, page, query string) (string, func(*http.
 }
 
 func codeOf(subject, name string, users ...string) string {
-	code, _ := json.Marshal(call.Identity{Subject: subject, Name: name, Users: users})
+	code, _ := json.Marshal(sources.Identity{Subject: subject, Name: name, Users: users})
 	return "code=" + url.QueryEscape(string(code))
 }
 
@@ -77,7 +77,7 @@ func TestSignInAtTheProvider(t *testing.T) {
 	if got := sessionOf(c, browser); page != "/groups?q=a%20b" || !reflect.DeepEqual(got, want) {
 		t.Errorf("at %s as %+v", page, got)
 	}
-	p.set(call.User{Name: "ann", MayChange: true})
+	p.set(sources.User{Name: "ann", MayChange: true})
 	if !sessionOf(c, browser).MayChange {
 		t.Error("a change to the cluster user does not apply")
 	}
@@ -108,7 +108,7 @@ func TestFailedSignInsAtTheProvider(t *testing.T) {
 	if !strings.HasPrefix(w.Header().Get("Location"), "/?signIn=expired.") {
 		t.Errorf("without a cookie: %v", w.Header())
 	}
-	provider.err = fmt.Errorf("%w: timeout", call.ErrProviderDown)
+	provider.err = fmt.Errorf("%w: timeout", sources.ErrProviderDown)
 	check("", "/topics?signIn=provider-down.")
 	signedIn(t, c, "root")
 }
@@ -117,15 +117,15 @@ func TestRightsOfSeveralClusterUsers(t *testing.T) {
 	_, p, _ := providerConsole(t)
 	for _, x := range []struct {
 		users []string
-		want  call.User
+		want  sources.User
 	}{
-		{[]string{"shop", "deleted", "carl"}, call.User{Restricted: true, MayChange: true, Teams: []string{"ops", "shop"}}},
-		{[]string{"shop", "ann"}, call.User{Teams: []string{"ops", "shop"}}}, // shop may not change the whole cluster
-		{[]string{"ann", "root"}, call.User{MayChange: true, Super: true, Teams: []string{"ops"}}},
+		{[]string{"shop", "deleted", "carl"}, sources.User{Restricted: true, MayChange: true, Teams: []string{"ops", "shop"}}},
+		{[]string{"shop", "ann"}, sources.User{Teams: []string{"ops", "shop"}}}, // shop may not change the whole cluster
+		{[]string{"ann", "root"}, sources.User{MayChange: true, Super: true, Teams: []string{"ops"}}},
 	} {
 		u := &signin.ExternalUsers{Local: p, ByName: map[string]signin.ExternalUser{}}
 		teams := map[string][]string{x.users[0]: {"ops"}, "deleted": {"payments"}, "carl": {"payments"}}
-		_, err := u.Remember(call.Identity{Subject: "1", Name: "eve", Users: x.users, Teams: teams}, time.Now())
+		_, err := u.Remember(sources.Identity{Subject: "1", Name: "eve", Users: x.users, Teams: teams}, time.Now())
 		got, _ := u.Person("oidc:eve", netip.Addr{})
 		if x.want.Name, x.want.Mark = "oidc:eve", "1"; err != nil || !reflect.DeepEqual(got, x.want) {
 			t.Errorf("%v: %+v, %v", x.users, got, err)
@@ -134,7 +134,7 @@ func TestRightsOfSeveralClusterUsers(t *testing.T) {
 			t.Errorf("%v: MayChangeTopic: %v", x.users, err)
 		}
 		allowed, denied := u.Policies(got.Name, api.KindTopic, "shop-orders", netip.Addr{})
-		if (allowed == call.RightRead) != (x.users[0] == "shop") || denied != 0 ||
+		if (allowed == sources.RightRead) != (x.users[0] == "shop") || denied != 0 ||
 			u.MayRead("oidc:other", nil, netip.Addr{}) == nil {
 			t.Errorf("%v: allowed %v, denied %v", x.users, allowed, denied)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
 )
 
 // A Section is a set of operations on one subject: a tag in the OpenAPI document and a heading in docs/api.md.
@@ -23,7 +24,7 @@ type Operation struct {
 	Handler
 	needs   permission
 	teams   teamAccess
-	masking call.MaskingClass
+	masking masked.MaskingClass
 	audit   auditAction
 	Summary string
 }
@@ -76,7 +77,7 @@ func (op *Operation) check() error {
 		fault = "makes a change, but its permission is not one for changes"
 	case op.MediaType == call.MediaFile && op.audit.action == "":
 		fault = "is a download, and must be audited"
-	case op.masking == call.Unmasked && op.needs.superTo == "":
+	case op.masking == masked.Unmasked && op.needs.superTo == "":
 		fault = "is unmasked, and must need a super user"
 	default:
 		return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/masking"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
 )
 
 // dump is a handler that makes no check of its own.
@@ -32,8 +33,8 @@ func TestNewOperationIsRestrictedMaskedAndAudited(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, op := range []Operation{
-		{"dump", "/topics/:topic/dump", getFile(dump), view, forTeams, call.KeysOrBodies, asExport("topic.dump"), "Dump"},
-		{"compact", "/topics/:topic/compact", postJSON(compact), updateTopic, forTeams, call.Metadata, asChange("topic.compact"), "Compact"},
+		{"dump", "/topics/:topic/dump", getFile(dump), view, forTeams, masked.KeysOrBodies, asExport("topic.dump"), "Dump"},
+		{"compact", "/topics/:topic/compact", postJSON(compact), updateTopic, forTeams, masked.Metadata, asChange("topic.compact"), "Compact"},
 	} {
 		if err := c.add(&op); err != nil {
 			t.Fatal(err)
@@ -73,7 +74,7 @@ func TestDownloadIsAuditedBeforeItsFirstByte(t *testing.T) {
 		file.Start("dump")
 		atStart = log.take()
 		return nil
-	}), view, clusterOnly, call.Metadata, asExport("dump"), "Dump"}); err != nil {
+	}), view, clusterOnly, masked.Metadata, asExport("dump"), "Dump"}); err != nil {
 		t.Fatal(err)
 	}
 	if request(c, http.MethodGet, apiPrefix+"/dump", root); atStart != "export dump root ok" || log.take() != "" {
@@ -89,10 +90,10 @@ func TestIncompleteRowIsRejected(t *testing.T) {
 		"a change for viewers":    func(op *Operation) { op.needs = view },
 		"a subject that is not":   func(op *Operation) { op.needs = updateGroup },
 		"an undeclared parameter": func(op *Operation) { op.Path += "/:queue" },
-		"unmasked for all":        func(op *Operation) { op.masking = call.Unmasked },
+		"unmasked for all":        func(op *Operation) { op.masking = masked.Unmasked },
 		"an unaudited download":   func(op *Operation) { op.Handler, op.audit = getFile(dump), onlyDenials },
 	} {
-		op := Operation{"compact", "/topics/:topic/compact", postJSON(compact), updateTopic, forTeams, call.Metadata, asChange("a"), "A"}
+		op := Operation{"compact", "/topics/:topic/compact", postJSON(compact), updateTopic, forTeams, masked.Metadata, asChange("a"), "A"}
 		if err := op.check(); err != nil {
 			t.Fatal(err)
 		}

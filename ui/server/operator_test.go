@@ -7,8 +7,8 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/messages"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // fakeOperator serves fixed data and records the calls that it receives.
@@ -154,8 +154,8 @@ func (f *fakeOperator) RunningInfo(a *api.AskRunning) ([]byte, error) {
 }
 
 // withOperator configures a console with an Operator and two broker groups.
-func withOperator(o *fakeOperator) func(*call.Options) {
-	return func(to *call.Options) {
+func withOperator(o *fakeOperator) func(*sources.Options) {
+	return func(to *sources.Options) {
 		to.Operator = o
 		b := to.Broker.(*fakeBroker)
 		b.node.Groups = []inspect.BrokerGroup{{Name: "broker-a"}, {Name: "broker-b"}}
@@ -165,7 +165,7 @@ func withOperator(o *fakeOperator) func(*call.Options) {
 	}
 }
 
-func (f *fakeOperator) As(string) call.Operator { return f }
+func (f *fakeOperator) As(string) sources.Operator { return f }
 
 func (*fakeOperator) StoredTopic(string) (map[string]string, error) { return nil, nil }
 func (*fakeOperator) StoredGroup(string) (map[string]string, error) { return nil, nil }

@@ -16,6 +16,7 @@ import (
 	bodysearch "github.com/contrailmq/contrail/ui/bodies/search"
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/messages"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // A Parameter is a field of an operation's input struct, or of a struct embedded in it. It is a string or a TextValue,
@@ -75,11 +76,11 @@ func bind(c echo.Context, all []Parameter, into any) error {
 		case p.InPath:
 			text, err = p.inPath(c)
 		case malformed != nil:
-			err = call.BadParam("query", c.Request().URL.RawQuery, "name=value pairs")
+			err = problem.BadParam("query", c.Request().URL.RawQuery, "name=value pairs")
 		case len(text) > p.maxBytes:
-			err = call.BadParam(p.Name, text, fmt.Sprintf("at most %d bytes, got %d", p.maxBytes, len(text)))
+			err = problem.BadParam(p.Name, text, fmt.Sprintf("at most %d bytes, got %d", p.maxBytes, len(text)))
 		case p.choices != nil && (text != "" || p.required) && !slices.Contains(p.choices, text):
-			err = call.BadParam(p.Name, text, call.OneOf(p.choices...))
+			err = problem.BadParam(p.Name, text, problem.OneOf(p.choices...))
 		}
 		if err != nil {
 			return err
@@ -89,7 +90,7 @@ func bind(c echo.Context, all []Parameter, into any) error {
 			field.SetString(text)
 		} else if text != "" {
 			if expected := v.Parse(text); expected != "" {
-				return call.BadParam(p.Name, text, expected)
+				return problem.BadParam(p.Name, text, expected)
 			}
 		}
 	}
@@ -105,12 +106,12 @@ func (p *Parameter) inPath(c echo.Context) (string, error) {
 	if c.Request().URL.RawPath != "" { // echo matched the escaped path and did not unescape it
 		u, err := url.PathUnescape(v)
 		if err != nil {
-			return "", call.BadParam(p.Name, v, "valid percent-encoding")
+			return "", problem.BadParam(p.Name, v, "valid percent-encoding")
 		}
 		v = u
 	}
 	if v == "" || len(v) > p.maxBytes {
-		return "", call.BadParam(p.Name, v, fmt.Sprintf("1 to %d bytes", p.maxBytes))
+		return "", problem.BadParam(p.Name, v, fmt.Sprintf("1 to %d bytes", p.maxBytes))
 	}
 	return v, nil
 }

@@ -6,7 +6,9 @@ import (
 
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 	"github.com/contrailmq/contrail/ui/server/signin"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // A permission is checked before an operation's handler runs. The handler checks the names in the request's body
@@ -45,7 +47,7 @@ var (
 
 // admit returns an error unless the operation is for the user's kind of account.
 func admit(c *call.Call, op *Operation) error {
-	user, readOnly := c.User, &call.Problem{Status: http.StatusForbidden, Title: "you have read-only access"}
+	user, readOnly := c.User, &problem.Problem{Status: http.StatusForbidden, Title: "you have read-only access"}
 	switch {
 	case user == nil:
 		return nil
@@ -60,9 +62,9 @@ func admit(c *call.Call, op *Operation) error {
 		readOnly.Detail, readOnly.Next = "user "+user.Name, "ask for the Update permission on "+on+" (contrail user allow)"
 		return readOnly
 	case user.Restricted && op.teams != forTeams:
-		return call.NotForTeams(user)
+		return teams.NotForTeams(user)
 	case op.needs.superTo != "" && !user.Super:
-		return &call.Problem{Status: http.StatusForbidden, Title: "only super users can " + op.needs.superTo,
+		return &problem.Problem{Status: http.StatusForbidden, Title: "only super users can " + op.needs.superTo,
 			Detail: "user " + user.Name, Next: "ask a super user"}
 	}
 	return nil
@@ -85,7 +87,7 @@ func authorize(c *call.Call, op *Operation) error {
 		}
 	}
 	if reason := c.ReadOnlyReason(); need.changes && reason != "" {
-		return call.ReadOnlyError(reason)
+		return problem.ReadOnlyError(reason)
 	}
 	return nil
 }

@@ -8,14 +8,14 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // deniedConsole has two users who may make changes: root may read all messages, and ann none.
 func deniedConsole(t *testing.T, o *fakeOperator) *console {
-	return newConsole(t, func(to *call.Options) {
+	return newConsole(t, func(to *sources.Options) {
 		withOperator(o)(to)
-		to.People = &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true, Mark: "1"}, "ann": {Name: "ann", MayChange: true, Mark: "1"}}}
+		to.People = &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true, Mark: "1"}, "ann": {Name: "ann", MayChange: true, Mark: "1"}}}
 	})
 }
 

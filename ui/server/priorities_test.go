@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
 )
 
 func (f *fakeTrail) TakenMeanwhile(_ context.Context, q trail.TakenQuery) ([]trail.TakenOfQueue, error) {
@@ -27,7 +27,7 @@ func (f *fakeTrail) TakenMeanwhile(_ context.Context, q trail.TakenQuery) ([]tra
 // The lifecycle of a message in a priority topic lists the priorities that were delivered while it waited.
 func TestLifecyclePriorities(t *testing.T) {
 	c := newConsole(t, nil)
-	m := call.FromLog(c.broker.store(1000, 0, 0, []byte("x"), "UNIQ_KEY", "ID1"), c.broker.node)
+	m := fromlog.FromLog(c.broker.store(1000, 0, 0, []byte("x"), "UNIQ_KEY", "ID1"), c.broker.node)
 	c.trail.life = lifeWith(m)
 	sent := m.AppendedMicros + 12_000_000
 	c.trail.life.Deliveries = []trail.Delivery{{Broker: m.Broker, Topic: "orders", To: 1, Group: "billing",

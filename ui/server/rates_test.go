@@ -6,7 +6,7 @@ import (
 
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 type steppedTrail struct {
@@ -27,7 +27,7 @@ func TestRatesSplitMinutesOnlyIfTheRowsAreFewAndComplete(t *testing.T) {
 		step             int64
 	}{{10, 10, 10e6}, {10, 4, 60e6}, {5e6, 5e6, 60e6}} {
 		f := &steppedTrail{&fakeTrail{}, test.byMinute, test.inRows}
-		c := newConsole(t, func(o *call.Options) { o.ReadTrail = reading(f) })
+		c := newConsole(t, func(o *sources.Options) { o.ReadTrail = reading(f) })
 		got := decode[api.Rates](t, c.get(t, "/api/v1/rates?step=10000000"))
 		if got.StepMicros != test.step || got.Rates[0].Count != test.byMinute {
 			t.Errorf("%+v: got %+v", test, got)

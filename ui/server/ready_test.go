@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func TestBetterConnectedNode(t *testing.T) {
@@ -58,7 +58,7 @@ type besideNode struct {
 	other *inspect.NodeStatus
 }
 
-type clusterSource = call.Cluster
+type clusterSource = sources.Cluster
 
 func (b besideNode) Cluster() inspect.Cluster {
 	nodes := []inspect.NodeHealth{{ID: 1, Status: &inspect.NodeStatus{ExternalLeaders: 1}}, {ID: 2, Status: b.other}}
@@ -88,7 +88,7 @@ func TestUnfitNodeIsNotReady(t *testing.T) {
 		"its external port is full": {"", true, &status{ExternalLeaders: 1}, 200, 200, 503},
 		"all of those are full":     {"", true, &status{}, 200, 200, 200},
 	} {
-		console := newConsole(t, func(o *call.Options) {
+		console := newConsole(t, func(o *sources.Options) {
 			o.Cluster, o.External, o.ExternalFull = besideNode{other: c.other}, true, func() bool { return c.externalFull }
 		})
 		console.broker.mu.Lock()

@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // ledgerTrail has three messages, of which the group has consumed the first. Their keys look like spreadsheet formulas.
@@ -80,9 +80,9 @@ func (*ledgerTrail) WithKeys(_ context.Context, _ trail.LedgerQuery, _ []string,
 
 const reconciled = "?topic=orders&group=billing"
 
-func ledgerConsole(t *testing.T, users call.People) (*console, *ledgerTrail) {
+func ledgerConsole(t *testing.T, users sources.People) (*console, *ledgerTrail) {
 	ledger := &ledgerTrail{fakeTrail: &fakeTrail{}}
-	return newConsole(t, func(o *call.Options) {
+	return newConsole(t, func(o *sources.Options) {
 		o.ReadTrail, o.People = reading(ledger), users
 		o.StoredBetween = func(string, int64, int64) ([]inspect.QueueSpan, error) {
 			return []inspect.QueueSpan{{Broker: "broker-a", To: 3, Max: 3}}, nil
@@ -137,7 +137,7 @@ func (startingTrail) WithKeys(context.Context, trail.LedgerQuery, []string, func
 func TestReconciliationNamesMessagesThatTheTrailHasNotReached(t *testing.T) {
 	for stored, fate := range map[int64]string{10: "unknown", 0: "not-sent"} {
 		at := time.Now().Add(-time.Millisecond).UnixMilli()
-		c := newConsole(t, func(o *call.Options) {
+		c := newConsole(t, func(o *sources.Options) {
 			o.ReadTrail = reading(startingTrail{&ledgerTrail{fakeTrail: &fakeTrail{}}})
 			o.StoredBetween = func(_ string, from, to int64) ([]inspect.QueueSpan, error) {
 				span := inspect.QueueSpan{Broker: "broker-a", Max: stored}
@@ -168,7 +168,7 @@ func (l slowTrail) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis,
 }
 
 func TestMessagesAfterTheRequestLeaveAReconciliationComplete(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		o.ReadTrail = reading(slowTrail{startingTrail{&ledgerTrail{fakeTrail: &fakeTrail{}}}})
 		o.StoredBetween = func(_ string, _, to int64) ([]inspect.QueueSpan, error) {
 			span := inspect.QueueSpan{Broker: "broker-a", Max: 10}
@@ -204,7 +204,7 @@ func TestReconciliationRejects(t *testing.T) {
 
 // Both users are read-only, and ann may not read messages.
 func TestReconciliationPermissions(t *testing.T) {
-	c, _ := ledgerConsole(t, &fakeUsers{by: map[string]call.User{"ann": {Name: "ann"}, "bob": {Name: "bob"}}})
+	c, _ := ledgerConsole(t, &fakeUsers{by: map[string]sources.User{"ann": {Name: "ann"}, "bob": {Name: "bob"}}})
 	ann, bob := signedIn(t, c, "ann"), signedIn(t, c, "bob")
 	keys := func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader(`{"keys":["=k0","none"]}`)) }
 	const base = "/api/v1/reconciliation"
@@ -233,7 +233,7 @@ func TestOtherBrokersLeaveFatesUnknown(t *testing.T) {
 		{trail.Gap{Code: trail.GapBeforeMigration, ToMicros: time.Now().UnixMicro()}, "once unknown"},
 		{trail.Gap{Code: trail.GapSplit, ToMicros: ledgerStored - 24*hour}, "once not-sent"},
 	} {
-		c, ledger := ledgerConsole(t, &fakeUsers{by: map[string]call.User{"bob": {Name: "bob"}}})
+		c, ledger := ledgerConsole(t, &fakeUsers{by: map[string]sources.User{"bob": {Name: "bob"}}})
 		x.gap.Source = trail.SourceElsewhere
 		ledger.gaps = []trail.Gap{x.gap}
 		keys := func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader(`{"keys":["=k0","none"]}`)) }

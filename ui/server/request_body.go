@@ -17,7 +17,9 @@ import (
 	"github.com/contrailmq/contrail/broker/base/bounded"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 const (
@@ -35,8 +37,8 @@ func jsonBody(c echo.Context, limit int64, into any) error {
 	r := c.Request()
 	media, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if err != nil || media != "application/json" {
-		return &call.Problem{Status: http.StatusUnsupportedMediaType, Title: "the request body is not JSON",
-			Detail: fmt.Sprintf("Content-Type %q: expected application/json", call.Clip(r.Header.Get("Content-Type"))),
+		return &problem.Problem{Status: http.StatusUnsupportedMediaType, Title: "the request body is not JSON",
+			Detail: fmt.Sprintf("Content-Type %q: expected application/json", problem.Clip(r.Header.Get("Content-Type"))),
 			Next:   "set Content-Type to application/json"}
 	}
 	if err := reserveBody(r, limit); err != nil {
@@ -44,7 +46,7 @@ func jsonBody(c echo.Context, limit int64, into any) error {
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(c.Response(), r.Body, limit))
 	if err != nil {
-		return unparsable(fmt.Sprintf("%s (the size limit is %d bytes)", call.Clip(err.Error()), limit))
+		return unparsable(fmt.Sprintf("%s (the size limit is %d bytes)", problem.Clip(err.Error()), limit))
 	}
 	entries := call.MaxBatchEntries
 	if _, ok := into.(*api.KeyList); ok {
@@ -57,11 +59,11 @@ func jsonBody(c echo.Context, limit int64, into any) error {
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil && !errors.Is(err, io.EOF) {
 		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Type.Kind() == reflect.String {
-			return unparsable(fmt.Sprintf("%s must be a string in quotes, not a JSON %s", call.Clip(wrong.Field), call.Clip(wrong.Value)))
+			return unparsable(fmt.Sprintf("%s must be a string in quotes, not a JSON %s", problem.Clip(wrong.Field), problem.Clip(wrong.Value)))
 		}
-		return unparsable(call.Clip(err.Error()))
+		return unparsable(problem.Clip(err.Error()))
 	}
-	call.AuditOf(r).Decoded(into)
+	audited.AuditOf(r).Decoded(into)
 	return nil
 }
 
@@ -75,7 +77,7 @@ func reserveBody(r *http.Request, limit int64) error {
 		return nil
 	}
 	if !largeBodies.TryAcquire(size) {
-		return &call.Problem{Status: http.StatusServiceUnavailable, Title: "too many large requests are running",
+		return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "too many large requests are running",
 			Detail: fmt.Sprintf("this one has %d bytes, and the limit for all together is %d", size, maxLargeBodies),
 			Next:   "try again in a moment"}
 	}
@@ -84,6 +86,6 @@ func reserveBody(r *http.Request, limit int64) error {
 }
 
 func unparsable(detail string) error {
-	return &call.Problem{Status: http.StatusBadRequest, Title: "cannot parse the request body", Detail: detail,
+	return &problem.Problem{Status: http.StatusBadRequest, Title: "cannot parse the request body", Detail: detail,
 		Next: "correct the request body"}
 }

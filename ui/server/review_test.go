@@ -14,7 +14,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // pastTrail has 300 dead letters of the group billing, whose keys look like spreadsheet formulas.
@@ -49,7 +50,7 @@ func (*pastTrail) Repeats(context.Context, trail.HistoryQuery, func(*trail.Copie
 
 func reviewConsole(t *testing.T) (*console, *pastTrail) {
 	past := &pastTrail{fakeTrail: &fakeTrail{}}
-	return newConsole(t, func(o *call.Options) {
+	return newConsole(t, func(o *sources.Options) {
 		o.ReadTrail = reading(past)
 		o.Findings = func() *findings.Report {
 			return &findings.Report{Periods: []findings.Period{{ToMicros: math.MaxInt64}}}
@@ -86,7 +87,7 @@ func TestReviewAndExport(t *testing.T) {
 func TestReviewRedactsKeys(t *testing.T) {
 	c, _ := reviewConsole(t)
 	for _, path := range []string{"/api/v1/review", "/api/v1/review/export?format=jsonl"} {
-		ctx := context.WithValue(t.Context(), call.ReadableKey{}, func(topic string) bool { return topic != "orders" })
+		ctx := context.WithValue(t.Context(), masked.ReadableKey{}, func(topic string) bool { return topic != "orders" })
 		r, w := httptest.NewRequestWithContext(ctx, http.MethodGet, path, nil), httptest.NewRecorder()
 		r.Host = "localhost"
 		c.ServeHTTP(w, r)
@@ -104,5 +105,5 @@ func TestReviewErrors(t *testing.T) {
 	wantProblem(t, c.get(t, "/api/v1/review/export?format=pdf"), 400, "pdf", "xlsx")
 	past.err = errors.New("connection refused")
 	wantProblem(t, c.get(t, "/api/v1/review"), 503, "connection refused")
-	wantProblem(t, newConsole(t, func(o *call.Options) { o.ReadTrail = nil }).get(t, "/api/v1/review"), 503, "trail.engine")
+	wantProblem(t, newConsole(t, func(o *sources.Options) { o.ReadTrail = nil }).get(t, "/api/v1/review"), 503, "trail.engine")
 }

@@ -12,7 +12,12 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/masking"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // apiPrefix starts the path of each operation.
@@ -21,7 +26,7 @@ const apiPrefix = "/api/v1"
 // document serves the OpenAPI document, which does not list it.
 var document = Operation{"document", "/openapi.json",
 	Handler{Method: http.MethodGet, run: func(c *call.Call, _ int64) error { return call.WriteJSON(c.Echo, api.Document) }},
-	view, forTeams, call.Metadata, onlyDenials, ""}
+	view, forTeams, masked.Metadata, onlyDenials, ""}
 
 // route creates the router for all paths that the console serves.
 func (s *Server) route() error {
@@ -45,7 +50,7 @@ func (s *Server) route() error {
 }
 
 func noSuchEndpoint(c echo.Context) error {
-	problem := call.NotFound("no such endpoint", c.Request().URL.Path)
+	problem := problem.NotFound("no such endpoint", c.Request().URL.Path)
 	problem.Next = "check the path; if a command sent it, use the command of this node's release"
 	return problem
 }
@@ -108,7 +113,7 @@ func (s *Server) describeRoute(r route, record *audit.Record) (batch bool) {
 	for _, name := range names[:min(len(names), maxAuditedParams)] {
 		if name == "key" && s.Masks.Of(s.o.Registry.Current()).KeyTopics() != nil { // the audit log is not masked
 			record.Detail(name, masking.Mask)
-		} else if name != call.TokenDetail && record.Details[name] == "" { // it must not overwrite a detail that the node set
+		} else if name != audited.TokenDetail && record.Details[name] == "" { // it must not overwrite a detail that the node set
 			record.Detail(name, query.Get(name))
 		}
 	}
@@ -118,7 +123,7 @@ func (s *Server) describeRoute(r route, record *audit.Record) (batch bool) {
 func (s *Server) metrics(c echo.Context) error {
 	if s.o.Metrics == nil {
 		// Do not fall back to the web application, which a scraper would try to parse.
-		return call.NotFound("metrics are disabled", c.Request().URL.Path)
+		return problem.NotFound("metrics are disabled", c.Request().URL.Path)
 	}
 	s.o.Metrics.ServeHTTP(c.Response(), c.Request())
 	return nil
@@ -127,7 +132,7 @@ func (s *Server) metrics(c echo.Context) error {
 // serve enforces an operation's row, and then runs its handler.
 func (s *Server) serve(op *Operation, e echo.Context) error {
 	r := e.Request()
-	c := &call.Call{Options: s.o, Shared: &s.Shared, Ctx: trail.Pin(r.Context()), Request: r, Echo: e, User: call.UserOf(r),
+	c := &call.Call{Options: s.o, Shared: &s.Shared, Ctx: trail.Pin(r.Context()), Request: r, Echo: e, User: sources.UserOf(r),
 		Rules: s.o.Registry.Current()}
 	defer c.End()
 	if err := admit(c, op); err != nil {
@@ -150,14 +155,14 @@ func (s *Server) serve(op *Operation, e echo.Context) error {
 	}
 	response := e.Response()
 	response.Before(func() { // only the handler's reads show which groups do not respond
-		if groups := call.OmittedGroups(s.o.Omitted); groups != "" {
+		if groups := sources.OmittedGroups(s.o.Omitted); groups != "" {
 			response.Header().Set(api.OmittedHeader, groups)
 		}
 	})
 	if s.o.Registry.Current().Migrating() {
 		e.Response().Header().Set(api.MigrationHeader, "true")
 	}
-	c.Store = &call.MessageStore{Broker: c.Broker, Schemas: c.Schemas}
+	c.Store = &fromlog.MessageStore{Broker: c.Broker, Schemas: c.Schemas}
 	if op.needs.changes {
 		defer c.Responses.Clear()
 	}

@@ -16,13 +16,17 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
 	"github.com/contrailmq/contrail/ui/server/signin"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // Server is the console's http.Handler. Serve it with [HTTPServer] to get suitable timeouts.
 type Server struct {
-	o          call.Options
+	o          sources.Options
 	hosts      map[string]bool // accepted host names
 	handler    http.Handler
 	router     *echo.Echo
@@ -33,7 +37,7 @@ type Server struct {
 }
 
 // New returns a Server and starts its sampler.
-func New(o call.Options) (*Server, error) {
+func New(o sources.Options) (*Server, error) {
 	s, err := newServer(o)
 	if err != nil {
 		return nil, err
@@ -44,7 +48,7 @@ func New(o call.Options) (*Server, error) {
 
 func (s *Server) startSampler() { s.Tasks.Start(s.Sampler.Run) }
 
-func newServer(o call.Options) (*Server, error) {
+func newServer(o sources.Options) (*Server, error) {
 	if o.Broker == nil {
 		return nil, errors.New("console: Options.Broker is required")
 	}
@@ -52,19 +56,19 @@ func newServer(o call.Options) (*Server, error) {
 		return nil, errors.New("console: Options.People needs Options.Registry")
 	}
 	if o.ReadTrail == nil {
-		o.ReadTrail = func(trail.Scope) trail.Reader { return call.NoTrail{} }
+		o.ReadTrail = func(trail.Scope) trail.Reader { return notrail.NoTrail{} }
 	}
 	if o.Registry == nil {
-		o.Registry = call.NoRegistry{}
+		o.Registry = sources.NoRegistry{}
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	s := &Server{hosts: hostNames(o.Hosts)}
-	s.Tasks = call.NewTaskGroup()
+	s.Tasks = cached.NewTaskGroup()
 	s.auth = signin.NewAuthenticator(&o, s.Tasks)
 	s.o = o
-	s.Events = &call.EventCaches{ReadTrail: o.ReadTrail, Tasks: s.Tasks}
+	s.Events = &cached.EventCaches{ReadTrail: o.ReadTrail, Tasks: s.Tasks}
 	s.Schemas = bodies.NewSchemas(o.Registry.Current)
 	s.Requests, s.LiveStreams = call.NewSlots("concurrent requests", call.MaxRequests), call.NewSlots("live streams", call.MaxSubscribers)
 	s.LongJobs = call.NewSlots("long jobs", call.MaxLongJobs)
@@ -139,7 +143,7 @@ func (s *Server) debug(e *echo.Echo) {
 	localOnly := func(h http.HandlerFunc) echo.HandlerFunc {
 		return func(c echo.Context) error {
 			if s.o.People != nil || !isLocal(c.Request()) {
-				return call.NotFound("no such page", c.Request().URL.Path)
+				return problem.NotFound("no such page", c.Request().URL.Path)
 			}
 			h(c.Response(), c.Request())
 			return nil

@@ -20,6 +20,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -105,10 +108,10 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	}
 	reports := &fakeReports{all: []groups.Report{{ID: "ID1", Group: "billing"}}}
 	shop := shopApplications()
-	empty := newConsole(t, func(o *call.Options) { o.ReadTrail, o.Reports, o.ApplicationSource = nil, reports, shop })
+	empty := newConsole(t, func(o *sources.Options) { o.ReadTrail, o.Reports, o.ApplicationSource = nil, reports, shop })
 	acting := withOperator(&fakeOperator{letters: lettersOf(2, "broker-a"),
 		halves: []inspect.Transaction{{Topic: "orders"}}, due: []inspect.Scheduled{{Topic: "orders"}}})
-	full := newConsole(t, func(o *call.Options) {
+	full := newConsole(t, func(o *sources.Options) {
 		acting(o)
 		o.Audit, o.ApplicationSource = &fakeAudit{}, shop
 		o.ReadTrail, o.Reports = reading(&pastTrail{fakeTrail: o.ReadTrail(trail.Everything).(*fakeTrail)}), reports
@@ -116,7 +119,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 			"billing")}}}
 	})
 	v := full.broker.store(1000, 0, 0, []byte(`{"a":1}`), "UNIQ_KEY", "ID1", "KEYS", "k1 k2")
-	full.trail.life = trail.Lifecycle{Answer: trail.Found, Messages: []trail.Message{call.FromLog(v, full.broker.node)}}
+	full.trail.life = trail.Lifecycle{Answer: trail.Found, Messages: []trail.Message{fromlog.FromLog(v, full.broker.node)}}
 	full.trail.search = func(trail.Query) (trail.Matches, error) {
 		return trail.Matches{Answer: trail.Found, Messages: full.trail.life.Messages}, nil
 	}
@@ -210,7 +213,7 @@ func TestProblemsNameValueAndLimit(t *testing.T) {
 		w := c.get(t, path)
 		wantProblem(t, w, want.status, want.parts...)
 	}
-	served := newConsole(t, func(o *call.Options) {
+	served := newConsole(t, func(o *sources.Options) {
 		o.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "up 1") })
 	})
 	wantProblem(t, served.get(t, "/metrics", "Host", "contrail:8080"), 421, "contrail:8080")
@@ -246,7 +249,7 @@ func TestUnsupportedMethods(t *testing.T) {
 
 // Unknown host names are rejected, to prevent DNS rebinding.
 func TestHostCheck(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) { o.Hosts = []string{"Console.example.com"} })
+	c := newConsole(t, func(o *sources.Options) { o.Hosts = []string{"Console.example.com"} })
 	for host, status := range map[string]int{
 		"localhost": 200, "LOCALHOST:8080": 200, "127.0.0.1:8080": 200, "[::1]:8080": 200, "::1": 200, "192.0.2.7": 200,
 		"console.example.com": 200, "console.example.com.:80": 200,
@@ -262,7 +265,7 @@ func TestHostCheck(t *testing.T) {
 		}
 	}
 	wantProblem(t, c.get(t, "/", "Host", "evil.example.com"), 421, "evil.example.com", "console.hosts")
-	anyone := newConsole(t, func(o *call.Options) { o.Hosts = []string{"*"} })
+	anyone := newConsole(t, func(o *sources.Options) { o.Hosts = []string{"*"} })
 	if w := anyone.get(t, "/", "Host", "evil.example.com"); w.Code != 200 {
 		t.Errorf("%d", w.Code)
 	}
@@ -275,7 +278,7 @@ func TestMessageContentIsNotHTML(t *testing.T) {
 	v := c.broker.store(1000, 0, 0, []byte("<html>"+evil), "UNIQ_KEY", evil, "TAGS", evil)
 	for _, path := range []string{
 		"/api/v1/messages/" + url.PathEscape(evil), "/api/v1/messages/" + url.PathEscape(evil) + "/body",
-		"/api/v1/messages/" + call.OffsetID(v) + "/raw",
+		"/api/v1/messages/" + fromlog.OffsetID(v) + "/raw",
 		"/api/v1/topics/" + url.PathEscape(evil), "/" + url.PathEscape(evil), "/api/v1/messages?key=" +
 			url.QueryEscape(evil), "/",
 	} {
@@ -297,7 +300,7 @@ func TestMessageContentIsNotHTML(t *testing.T) {
 	}
 	raw := c.get(t, "/api/v1/messages/"+url.PathEscape(evil)+"/raw")
 	if d := raw.Header().Get("Content-Disposition"); raw.Body.String() != "<html>"+evil ||
-		d != `attachment; filename="`+call.OffsetID(v)+`.bin"` ||
+		d != `attachment; filename="`+fromlog.OffsetID(v)+`.bin"` ||
 		raw.Header().Get("Content-Type") != "application/octet-stream" {
 		t.Errorf("%v %s", raw.Header(), raw.Body)
 	}
@@ -307,7 +310,7 @@ func TestMessageContentIsNotHTML(t *testing.T) {
 func TestForeignOffsetIDsAreNotFound(t *testing.T) {
 	c := newConsole(t, nil)
 	v := c.broker.store(1000, 0, 0, []byte("x"))
-	own := call.OffsetID(v)
+	own := fromlog.OffsetID(v)
 	if l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/"+strings.ToLower(own))); l.Stored == nil {
 		t.Fatal("the local message was not found")
 	}
@@ -337,7 +340,7 @@ func TestSearchesAreBounded(t *testing.T) {
 		url.QueryEscape(evil)); w.Code != 200 {
 		t.Fatal(w.Body)
 	}
-	if q := c.trail.queries[0]; q.Topic != evil || q.Limit != call.MaxLimit || q.FromMicros != 1000000 ||
+	if q := c.trail.queries[0]; q.Topic != evil || q.Limit != api.MaxLimit || q.FromMicros != 1000000 ||
 		q.ToMicros != 2000000 {
 		t.Errorf("%+v", q)
 	}
@@ -361,7 +364,7 @@ func TestLogsAreSafe(t *testing.T) {
 	c.get(t, "/api/v1/topics/"+url.PathEscape("x\r\nlevel=ERROR msg=forged \x1b[31m"+strings.Repeat("y", 450)))
 	text := c.log.String()
 	if strings.Contains(text, "\r") || strings.Contains(text, "\x1b") || strings.Contains(text, "\nlevel=ERROR") ||
-		strings.Contains(text, strings.Repeat("y", call.MaxLoggedBytes+1)) {
+		strings.Contains(text, strings.Repeat("y", problem.MaxLoggedBytes+1)) {
 		t.Errorf("%q", text)
 	}
 }
@@ -401,7 +404,7 @@ func TestInternalsAreHidden(t *testing.T) {
 // Options.Served gets the route template of each API response, and is not called for other paths.
 func TestServedCallback(t *testing.T) {
 	var served []string
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		o.Served = func(began time.Time, method, route string, status int) {
 			if since := time.Since(began); since < 0 || since > time.Minute {
 				t.Errorf("%s took %v", route, since)
@@ -487,7 +490,7 @@ func TestPageIsServed(t *testing.T) {
 	if w.Body.Len() != 600 {
 		t.Errorf("%d bytes", w.Body.Len())
 	}
-	if _, err := New(call.Options{}); err == nil {
+	if _, err := New(sources.Options{}); err == nil {
 		t.Error("New accepted a nil Broker")
 	}
 }

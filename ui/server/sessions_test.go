@@ -18,20 +18,20 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/signin"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // fakeUsers holds users by name. Each user's secret is its name repeated twice.
 type fakeUsers struct {
 	mu sync.Mutex
-	by map[string]call.User
+	by map[string]sources.User
 }
 
-func (p *fakeUsers) SignIn(name, secret string, from netip.Addr) (call.User, error) {
+func (p *fakeUsers) SignIn(name, secret string, from netip.Addr) (sources.User, error) {
 	user, ok := p.Person(name, from)
 	if !ok || secret != name+name {
-		return call.User{}, errors.New("no user has this name and secret")
+		return sources.User{}, errors.New("no user has this name and secret")
 	}
 	if user.Mark == "blind" {
 		return user, errors.New("no policy allows Get")
@@ -39,7 +39,7 @@ func (p *fakeUsers) SignIn(name, secret string, from netip.Addr) (call.User, err
 	return user, nil
 }
 
-func (p *fakeUsers) Person(name string, _ netip.Addr) (call.User, bool) {
+func (p *fakeUsers) Person(name string, _ netip.Addr) (sources.User, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	user, ok := p.by[name]
@@ -63,17 +63,17 @@ func (p *fakeUsers) MaySend(name string, _ []byte, _ netip.Addr) error {
 }
 
 // Policies allows each user to read the topics and groups whose names start with its own, and denies carl all changes.
-func (p *fakeUsers) Policies(name, _, resource string, _ netip.Addr) (allowed, denied call.Rights) {
+func (p *fakeUsers) Policies(name, _, resource string, _ netip.Addr) (allowed, denied sources.Rights) {
 	if strings.HasPrefix(resource, name) {
-		allowed = call.RightRead
+		allowed = sources.RightRead
 	}
 	if name == "carl" {
-		denied = call.RightSend | call.RightUpdate | call.RightDelete
+		denied = sources.RightSend | sources.RightUpdate | sources.RightDelete
 	}
 	return allowed, denied
 }
 
-func (p *fakeUsers) set(user call.User) {
+func (p *fakeUsers) set(user sources.User) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.by[user.Name] = user
@@ -81,8 +81,8 @@ func (p *fakeUsers) set(user call.User) {
 
 func withUsers(t *testing.T) (*console, *fakeUsers, *fakeCluster) {
 	rec := &fakeCluster{}
-	p := &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true, Mark: "1"}, "ann": {Name: "ann", Mark: "1"}}}
-	return newConsole(t, func(o *call.Options) { o.People, o.Cluster = p, rec }), p, rec
+	p := &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true, Mark: "1"}, "ann": {Name: "ann", Mark: "1"}}}
+	return newConsole(t, func(o *sources.Options) { o.People, o.Cluster = p, rec }), p, rec
 }
 
 func request(c *console, method, path string, change ...func(*http.Request)) *httptest.ResponseRecorder {
@@ -160,11 +160,11 @@ func TestSessionsEnd(t *testing.T) {
 	c, p, _ := withUsers(t)
 	for name, end := range map[string]func(func(*http.Request)){
 		"signed out":        func(as func(*http.Request)) { request(c, http.MethodPost, signin.SessionPath+"/end", as) },
-		"another secret":    func(func(*http.Request)) { p.set(call.User{Name: "ann", Mark: "2"}) },
+		"another secret":    func(func(*http.Request)) { p.set(sources.User{Name: "ann", Mark: "2"}) },
 		"the user is gone":  func(func(*http.Request)) { p.mu.Lock(); delete(p.by, "ann"); p.mu.Unlock() },
 		"another's session": func(as func(*http.Request)) {},
 	} {
-		p.set(call.User{Name: "ann", Mark: "1"})
+		p.set(sources.User{Name: "ann", Mark: "1"})
 		as := signedIn(t, c, "ann")
 		if name == "another's session" {
 			as = func(r *http.Request) { r.AddCookie(&http.Cookie{Name: signin.SessionCookie, Value: "guessed"}) }
@@ -173,7 +173,7 @@ func TestSessionsEnd(t *testing.T) {
 		if w := request(c, http.MethodGet, "/api/v1/overview", as); w.Code != http.StatusUnauthorized {
 			t.Errorf("%s: %d", name, w.Code)
 		}
-		p.set(call.User{Name: "ann", Mark: "1"})
+		p.set(sources.User{Name: "ann", Mark: "1"})
 		if w := request(c, http.MethodGet, "/api/v1/overview", as); w.Code != http.StatusUnauthorized {
 			t.Errorf("%s, and then restored: %d", name, w.Code)
 		}
@@ -184,16 +184,18 @@ func TestAnotherMappingEndsProviderSessions(t *testing.T) {
 	r := &sealingRegistry{}
 	before, _, users := twoNodes(t, r)
 	_, browser := signInAt(t, before, "/", codeOf("1", "eve", "root"))
-	after := newConsole(t, func(o *call.Options) { o.People, o.Provider, o.Registry, o.Mapping = users, &fakeProvider{}, r, "new" })
+	after := newConsole(t, func(o *sources.Options) {
+		o.People, o.Provider, o.Registry, o.Mapping = users, &fakeProvider{}, r, "new"
+	})
 	if was, is := sessionOf(before, browser).Name, sessionOf(after, browser).Name; was != "oidc:eve" || is != "" {
 		t.Errorf("the session was that of %q, and is that of %q", was, is)
 	}
 }
 
 // twoNodes returns two consoles that share their users and their registry.
-func twoNodes(t *testing.T, r call.Registry) (a, b *console, users *fakeUsers) {
-	users = &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true}, "ann": {Name: "ann"}}}
-	node := func(o *call.Options) { o.People, o.Provider, o.Registry = users, &fakeProvider{}, r }
+func twoNodes(t *testing.T, r sources.Registry) (a, b *console, users *fakeUsers) {
+	users = &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true}, "ann": {Name: "ann"}}}
+	node := func(o *sources.Options) { o.People, o.Provider, o.Registry = users, &fakeProvider{}, r }
 	return newConsole(t, node), newConsole(t, node), users
 }
 
@@ -214,7 +216,7 @@ func TestSessionIsValidOnEveryNode(t *testing.T) {
 		t.Errorf("%d sign-outs are stored, or the oldest was forgotten", n)
 	}
 	third := signedIn(t, a, "root")
-	if users.set(call.User{Name: "root", Mark: "new"}); sessionOf(b, third).Name != "" {
+	if users.set(sources.User{Name: "root", Mark: "new"}); sessionOf(b, third).Name != "" {
 		t.Error("the session outlasts its secret on the other node")
 	}
 }
@@ -326,19 +328,19 @@ func TestBodiesRequireReadPermission(t *testing.T) {
 
 // Users cannot be changed through a console that requires no sign-in.
 func TestUserChangesRequireSignIn(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) { o.Access, o.Cluster = noAccess{}, &fakeCluster{} })
+	c := newConsole(t, func(o *sources.Options) { o.Access, o.Cluster = noAccess{}, &fakeCluster{} })
 	wantProblem(t, post(c, "/access/users/eve", `{"act":"create","super":true}`), http.StatusConflict, "contrail user")
 }
 
 type (
-	anyAccess = call.Access
+	anyAccess = sources.Access
 	noAccess  struct{ anyAccess }
 )
 
 // A missing Get permission is reported as such, and does not count as a failed sign-in.
 func TestSignInWithoutGetPermission(t *testing.T) {
 	c, p, _ := withUsers(t)
-	p.set(call.User{Name: "bob", Mark: "blind"})
+	p.set(sources.User{Name: "bob", Mark: "blind"})
 	for range signin.MaxUserFailures + 1 {
 		wantProblem(t, post(c, "/session", `{"name":"bob","secret":"bobbob"}`), http.StatusForbidden, "Get")
 	}
@@ -358,10 +360,10 @@ func (p *fakeUsers) MayCreateOrDelete(_ string, change *api.ResourceChange, _ ne
 
 func TestLocalRequestsWithoutSignIn(t *testing.T) {
 	local := func(r *http.Request) { r.RemoteAddr = "127.0.0.1:4000" }
-	p := &fakeUsers{by: map[string]call.User{}}
+	p := &fakeUsers{by: map[string]sources.User{}}
 	metrics := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
-	open := newConsole(t, func(o *call.Options) { o.People, o.Metrics, o.LocalMetrics = p, metrics, true })
-	closed := newConsole(t, func(o *call.Options) { o.People, o.Metrics = p, metrics })
+	open := newConsole(t, func(o *sources.Options) { o.People, o.Metrics, o.LocalMetrics = p, metrics, true })
+	closed := newConsole(t, func(o *sources.Options) { o.People, o.Metrics = p, metrics })
 	if w := request(open, http.MethodGet, "/metrics", local); w.Code != http.StatusOK {
 		t.Errorf("a local scrape got %d", w.Code)
 	}
@@ -390,7 +392,7 @@ func TestLiveStreamEndsWhenItsUserLosesAccess(t *testing.T) {
 		t.Fatal(response, err)
 	}
 	defer response.Body.Close()
-	p.set(call.User{Name: "ann", Mark: "another secret"})
+	p.set(sources.User{Name: "ann", Mark: "another secret"})
 	if _, err := io.ReadAll(response.Body); err != nil {
 		t.Errorf("the stream did not end: %v", err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 type countedRates struct {
@@ -26,9 +27,9 @@ func (r *countedRates) Rates(context.Context, int64, int64, int64, string, strin
 func TestViewersShareResponsesWithinTheirRights(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rates := &countedRates{}
-		c := newConsole(t, func(o *call.Options) {
+		c := newConsole(t, func(o *sources.Options) {
 			rates.Reader, o.ReadTrail = o.ReadTrail(trail.Everything), reading(rates)
-			o.People = &fakeUsers{by: map[string]call.User{teamUser.Name: teamUser, "viewer": {Name: "viewer"},
+			o.People = &fakeUsers{by: map[string]sources.User{teamUser.Name: teamUser, "viewer": {Name: "viewer"},
 				"ann": {Name: "ann", Super: true}, "bob": {Name: "bob", Super: true}}}
 		})
 		recent := func(r *http.Request) { r.Header.Set("Cache-Control", "max-age=60") }

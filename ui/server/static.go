@@ -17,6 +17,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // The web application's files are held in memory, both plain and compressed.
@@ -98,13 +99,13 @@ func newFile(name string, data []byte) (*file, error) {
 func (s *Server) page(c echo.Context) error {
 	name := strings.TrimPrefix(path.Clean("/"+c.Request().URL.Path), "/")
 	if s.static == nil {
-		return call.NotFound("no such page", name)
+		return problem.NotFound("no such page", name)
 	}
 	f := s.static.files[name]
 	switch {
 	case f != nil:
 	case strings.HasPrefix(name, assets):
-		return call.NotFound("no such file", name) // serving HTML in place of a script would hide the error
+		return problem.NotFound("no such file", name) // serving HTML in place of a script would hide the error
 	default:
 		f = s.static.files[indexName]
 	}

@@ -12,11 +12,11 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // teamUser may read the topics and consumer groups whose names start with "bill".
-var teamUser = call.User{Name: "bill", MayChange: true, Restricted: true, Mark: "1", Teams: []string{"payments"}}
+var teamUser = sources.User{Name: "bill", MayChange: true, Restricted: true, Mark: "1", Teams: []string{"payments"}}
 
 func TestClusterRoutesAreClosedToTeamUsers(t *testing.T) {
 	c, users, _ := withUsers(t)
@@ -43,8 +43,8 @@ func TestPreviewHidesOtherNames(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c := newConsole(t, func(o *call.Options) {
-		o.Registry, o.People = owners, &fakeUsers{by: map[string]call.User{teamUser.Name: teamUser}}
+	c := newConsole(t, func(o *sources.Options) {
+		o.Registry, o.People = owners, &fakeUsers{by: map[string]sources.User{teamUser.Name: teamUser}}
 		o.ReplayRule = func(*policy.Compiled) (*engine.Replay, error) {
 			return &engine.Replay{Subjects: []string{"billing bills", "billing wages", "payroll"}}, nil
 		}
@@ -72,16 +72,16 @@ func TestPreviewHidesOtherNames(t *testing.T) {
 // allButWages has a policy that allows everything, and one that denies the topic "wages".
 type allButWages struct{ *fakeUsers }
 
-func (allButWages) Policies(_, _, name string, _ netip.Addr) (allowed, denied call.Rights) {
+func (allButWages) Policies(_, _, name string, _ netip.Addr) (allowed, denied sources.Rights) {
 	if name == "wages" {
-		return 0, call.AnyRight
+		return 0, sources.AnyRight
 	}
-	return call.AnyRight, 0
+	return sources.AnyRight, 0
 }
 
 // formerReader has the group "mixed", which has an offset in "wages" but no longer subscribes to it. Any other group
 // reads only "bills".
-type formerReader struct{ call.Broker }
+type formerReader struct{ sources.Broker }
 
 func (formerReader) InspectGroup(name string) (inspect.Group, bool) {
 	g := inspect.Group{Name: name, Queues: []inspect.GroupQueue{{Topic: "bills"}}}
@@ -92,9 +92,9 @@ func (formerReader) InspectGroup(name string) (inspect.Group, bool) {
 }
 
 func TestCloneCopiesNoOffsetsOfHiddenTopics(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		o.Broker, o.Operator = formerReader{o.Broker}, &fakeOperator{}
-		o.People = allButWages{&fakeUsers{by: map[string]call.User{teamUser.Name: teamUser}}}
+		o.People = allButWages{&fakeUsers{by: map[string]sources.User{teamUser.Name: teamUser}}}
 	})
 	user := signedIn(t, c, teamUser.Name)
 	for body, want := range map[string]int{`{"from":"mixed"}`: http.StatusBadRequest,
@@ -106,8 +106,8 @@ func TestCloneCopiesNoOffsetsOfHiddenTopics(t *testing.T) {
 }
 
 func TestSearchOutsideTheRestrictionIsNotEmpty(t *testing.T) {
-	c := newConsole(t, func(o *call.Options) {
-		o.People = allButWages{&fakeUsers{by: map[string]call.User{teamUser.Name: teamUser}}}
+	c := newConsole(t, func(o *sources.Options) {
+		o.People = allButWages{&fakeUsers{by: map[string]sources.User{teamUser.Name: teamUser}}}
 	})
 	user := signedIn(t, c, teamUser.Name)
 	for query, want := range map[string]trail.Answer{

@@ -11,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // teamAccessFake keeps the teams of some users.
@@ -28,10 +29,10 @@ func (a *teamAccessFake) ChangeAccess(_, user string, c api.AccessChange) (api.A
 
 func TestSetTeam(t *testing.T) {
 	r := &sealingRegistry{}
-	c := newConsole(t, func(o *call.Options) {
+	c := newConsole(t, func(o *sources.Options) {
 		withOperator(&fakeOperator{})(o)
 		o.Registry, o.Access = r, &teamAccessFake{users: []api.AccessUser{{Name: "ann", Teams: []string{"pay"}}, {Name: "bo"}}}
-		o.People = &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true},
+		o.People = &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true},
 			"ops": {Name: "ops", MayChange: true}, teamUser.Name: teamUser}}
 	})
 	label := registry.Edit{Kind: registry.KindTopic, Name: "refunds", Spec: []byte(`{"team":"pay"}`)}
@@ -91,10 +92,10 @@ func TestTeamSavedWithoutSignInGrantsNothing(t *testing.T) {
 
 func TestTeamsShareStoredLimits(t *testing.T) {
 	r := &sealingRegistry{}
-	other := call.User{Name: "shop", MayChange: true, Restricted: true, Teams: []string{"shop"}}
-	c := newConsole(t, func(o *call.Options) {
+	other := sources.User{Name: "shop", MayChange: true, Restricted: true, Teams: []string{"shop"}}
+	c := newConsole(t, func(o *sources.Options) {
 		withOperator(&fakeOperator{})(o)
-		o.Registry, o.People = r, &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true},
+		o.Registry, o.People = r, &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true},
 			teamUser.Name: teamUser, other.Name: other}}
 	})
 	for _, x := range []struct {
@@ -118,9 +119,9 @@ func TestTeamsShareSlots(t *testing.T) {
 	s := call.NewSlots("queries", call.MaxQueries)
 	var releases []func()
 	for _, x := range []struct {
-		user *call.User
+		user *sources.User
 		want int
-	}{{&teamUser, 7}, {&call.User{Name: "alone", Restricted: true}, 4}, {&call.User{Name: "root"}, 5}, {nil, 0}} {
+	}{{&teamUser, 7}, {&sources.User{Name: "alone", Restricted: true}, 4}, {&sources.User{Name: "root"}, 5}, {nil, 0}} {
 		got := 0
 		for release, _, err := s.Take(x.user); err == nil; release, _, err = s.Take(x.user) {
 			got, releases = got+1, append(releases, release)

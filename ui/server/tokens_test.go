@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func tokenConsole(t *testing.T) (*console, *fakeUsers, *sealingRegistry) {
 	r := &sealingRegistry{}
-	p := &fakeUsers{by: map[string]call.User{"root": {Name: "root", MayChange: true, Super: true, Mark: "1"},
+	p := &fakeUsers{by: map[string]sources.User{"root": {Name: "root", MayChange: true, Super: true, Mark: "1"},
 		"ann": {Name: "ann", Mark: "1"}}}
-	return newConsole(t, func(o *call.Options) { o.People, o.Cluster, o.Registry = p, &fakeCluster{}, r }), p, r
+	return newConsole(t, func(o *sources.Options) { o.People, o.Cluster, o.Registry = p, &fakeCluster{}, r }), p, r
 }
 
 func createToken(t *testing.T, c *console, user, body string) (created api.CreatedToken) {
@@ -51,8 +51,8 @@ func TestTokensHaveTheirUsersRights(t *testing.T) {
 		get, post int
 	}{
 		{full.Secret, 200, 200}, {readOnly.Secret, 200, 403}, {anns.Secret, 200, 403},
-		{full.Secret[:len(full.Secret)-1], 401, 401}, {call.TokenPrefix + full.Token.ID + "_", 401, 401},
-		{strings.Replace(anns.Secret, anns.Token.ID, full.Token.ID, 1), 401, 401}, {call.TokenPrefix + "_x", 401, 401},
+		{full.Secret[:len(full.Secret)-1], 401, 401}, {api.TokenPrefix + full.Token.ID + "_", 401, 401},
+		{strings.Replace(anns.Secret, anns.Token.ID, full.Token.ID, 1), 401, 401}, {api.TokenPrefix + "_x", 401, 401},
 	} {
 		got := c.get(t, "/api/v1/topics", bearer(x.secret)...)
 		posted := post(c, "/cluster/nodes/1/drain", "{}", bearer(x.secret)...)
@@ -91,7 +91,7 @@ func TestRejectedTokenRequests(t *testing.T) {
 			t.Errorf("%s %s: %d %s", x.path, x.body, w.Code, w.Body)
 		}
 	}
-	for range call.MaxTokensPerUser - 1 {
+	for range sources.MaxTokensPerUser - 1 {
 		createToken(t, c, "root", `{"name":"more"}`)
 	}
 	if w := post(c, "/tokens", `{"name":"x"}`, basicAuth("root")...); !strings.Contains(w.Body.String(), "too many tokens") {
@@ -109,10 +109,10 @@ func TestTokensEnd(t *testing.T) {
 	if _, err := tokens.Verify(token.Secret, netip.Addr{}, expiry); err == nil || !strings.Contains(err.Error(), "expired at") {
 		t.Errorf("at its expiry: %v", err)
 	}
-	if edits, _ := tokens.MakeRoom("ann", expiry.Add(call.KeepExpiredTokens+time.Hour)); len(edits) != 1 {
+	if edits, _ := tokens.MakeRoom("ann", expiry.Add(sources.KeepExpiredTokens+time.Hour)); len(edits) != 1 {
 		t.Errorf("an old token is not deleted: %+v", edits)
 	}
-	p.set(call.User{Name: "ann", Mark: "2"})
+	p.set(sources.User{Name: "ann", Mark: "2"})
 	wantProblem(t, c.get(t, "/api/v1/topics", bearer(token.Secret)...), http.StatusUnauthorized)
 	if state := listTokens(t, c, "root")[0].State; state != api.TokenInvalid {
 		t.Errorf("after a new secret, the token is %s", state)

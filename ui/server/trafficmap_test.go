@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/traffic"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 type mappedTrail struct {
@@ -29,7 +29,7 @@ func TestTrafficMap(t *testing.T) {
 		"paid")}}}
 	f.traffic = trail.Traffic{FromMicros: 12, Taken: []trail.ClientCount{{Topic: "orders", Group: "billing",
 		Client: "c1", Count: 60}}}
-	c := newConsole(t, func(o *call.Options) { o.ReadTrail = reading(f) })
+	c := newConsole(t, func(o *sources.Options) { o.ReadTrail = reading(f) })
 	got := decode[api.TrafficMap](t, c.get(t, "/api/v1/map?from=10&to=20000012"))
 	if got.Answer != trail.Found || got.FromMicros != 12 || got.AskedMicros != 10 || len(got.Map.Lines) != 1 ||
 		got.Map.Lines[0].PerSecond != 3 ||
@@ -47,7 +47,7 @@ func TestTrafficMap(t *testing.T) {
 		got.Reason != "memory limit" {
 		t.Errorf("%+v", got)
 	}
-	without := newConsole(t, func(o *call.Options) { o.ReadTrail = nil })
+	without := newConsole(t, func(o *sources.Options) { o.ReadTrail = nil })
 	got = decode[api.TrafficMap](t, without.get(t, "/api/v1/map"))
 	if got.Answer != trail.NotRecorded {
 		t.Errorf("%+v", got)

@@ -3,46 +3,47 @@ package server
 import (
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/consumption"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // The names that a program needs to provide the sources in Options.
 type (
-	Access   = call.Access
-	Alerts   = call.Alerts
-	Attempt  = call.Attempt
-	Broker   = call.Broker
-	Cluster  = call.Cluster
-	Definer  = call.Definer
-	Identity = call.Identity
-	Operator = call.Operator
-	Options  = call.Options
-	People   = call.People
-	Provider = call.Provider
-	Registry = call.Registry
-	Reports  = call.Reports
-	Rights   = call.Rights
-	User     = call.User
+	Access   = sources.Access
+	Alerts   = sources.Alerts
+	Attempt  = sources.Attempt
+	Broker   = sources.Broker
+	Cluster  = sources.Cluster
+	Definer  = sources.Definer
+	Identity = sources.Identity
+	Operator = sources.Operator
+	Options  = sources.Options
+	People   = sources.People
+	Provider = sources.Provider
+	Registry = sources.Registry
+	Reports  = sources.Reports
+	Rights   = sources.Rights
+	User     = sources.User
 )
 
 const (
 	MediaFile   = call.MediaFile
 	MediaJSON   = call.MediaJSON
 	MediaLines  = call.MediaLines
-	RightCreate = call.RightCreate
-	RightDelete = call.RightDelete
-	RightList   = call.RightList
-	RightRead   = call.RightRead
-	RightSend   = call.RightSend
-	RightUpdate = call.RightUpdate
+	RightCreate = sources.RightCreate
+	RightDelete = sources.RightDelete
+	RightList   = sources.RightList
+	RightRead   = sources.RightRead
+	RightSend   = sources.RightSend
+	RightUpdate = sources.RightUpdate
 )
 
 var (
-	ErrNoAccess      = call.ErrNoAccess
-	ErrNoReport      = call.ErrNoReport
-	ErrProviderDown  = call.ErrProviderDown
-	ErrTooManyGroups = call.ErrTooManyGroups
+	ErrNoAccess      = sources.ErrNoAccess
+	ErrNoReport      = sources.ErrNoReport
+	ErrProviderDown  = sources.ErrProviderDown
+	ErrTooManyGroups = sources.ErrTooManyGroups
 	ParseRunningInfo = consumption.ParseRunningInfo
 )
 
 // ErrUsersNotLoaded is for implementations of People.
-var ErrUsersNotLoaded = call.ErrUsersNotLoaded
+var ErrUsersNotLoaded = sources.ErrUsersNotLoaded

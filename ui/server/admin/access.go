@@ -6,6 +6,7 @@ import (
 
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 func Access(c *call.Call, _ *call.None) (*api.Access, error) {
@@ -28,13 +29,13 @@ func AccessRight(c *call.Call, in *rightQuery) (*api.AccessRight, error) {
 	}
 	r, err := c.Access.May(in.User, in.Resource, in.Action, in.From)
 	if err != nil {
-		return nil, &call.Problem{Status: http.StatusBadRequest, Title: "invalid query",
-			Detail: fmt.Sprintf("query %q: %v", call.Clip(c.Request.URL.RawQuery), err), Next: "correct the query"}
+		return nil, &problem.Problem{Status: http.StatusBadRequest, Title: "invalid query",
+			Detail: fmt.Sprintf("query %q: %v", problem.Clip(c.Request.URL.RawQuery), err), Next: "correct the query"}
 	}
 	return &r, nil
 }
 
-var errAccessOff = &call.Problem{Status: http.StatusConflict, Title: "access control is off", Detail: "there are no users",
+var errAccessOff = &problem.Problem{Status: http.StatusConflict, Title: "access control is off", Detail: "there are no users",
 	Next: "set access.mode to enable it"}
 
 // mayChangeUsers admits only super users, because other administrators could otherwise grant themselves everything.
@@ -43,14 +44,14 @@ func mayChangeUsers(c *call.Call) error {
 		return errAccessOff
 	}
 	if c.People == nil {
-		return &call.Problem{
+		return &problem.Problem{
 			Status: http.StatusConflict, Title: "users cannot be changed in the console yet",
 			Detail: "the console requires no sign-in until access.mode is enforce, so anyone could create a user and keep its rights",
 			Next:   "run contrail user as a super user",
 		}
 	}
 	if p := c.User; p != nil && !p.Super {
-		return &call.Problem{Status: http.StatusForbidden, Title: "only super users can change users", Detail: "user " + p.Name,
+		return &problem.Problem{Status: http.StatusForbidden, Title: "only super users can change users", Detail: "user " + p.Name,
 			Next: "ask a super user to make the change"}
 	}
 	return nil
@@ -66,7 +67,7 @@ func ChangeAccess(c *call.Call, in *call.UserPath, b *api.AccessChange) (*api.Ac
 	auditUser(c, b.Act, before, userValues(c.Access.Access().Users, user), done.Secret != "")
 	c.LogAction("access "+b.Act, err, "user", user, "resource", b.Resource)
 	if err != nil {
-		return nil, call.ChangeProblem(err)
+		return nil, problem.ChangeProblem(err)
 	}
 	return &done, nil
 }
@@ -93,7 +94,7 @@ func ApplyUsers(c *call.Call, _ *call.None, b *api.ApplyUsers) (*api.UsersApplie
 		}
 	}
 	if err != nil {
-		return nil, call.ChangeProblem(err)
+		return nil, problem.ChangeProblem(err)
 	}
 	return &done, nil
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // refreshTimeout limits the wait for this node's list of applications to include a change.
@@ -25,9 +27,9 @@ func ChangeApplications(c *call.Call, _ *call.None, b *api.ChangeApplications) (
 	after, forgotten, err := planApplications(d, before, b)
 	switch {
 	case errors.Is(err, applications.ErrNotFound):
-		return nil, &call.Problem{Status: http.StatusNotFound, Title: "no such application", Detail: err.Error(), Next: "check the name in the list of applications"}
+		return nil, &problem.Problem{Status: http.StatusNotFound, Title: "no such application", Detail: err.Error(), Next: "check the name in the list of applications"}
 	case err != nil:
-		return nil, call.NothingSaved(err.Error(), "correct the request")
+		return nil, problem.NothingSaved(err.Error(), "correct the request")
 	}
 	out, edits := &api.ApplicationsChanged{}, applications.DeclarationEdits(state, after)
 	for _, e := range edits {
@@ -41,7 +43,7 @@ func ChangeApplications(c *call.Call, _ *call.None, b *api.ChangeApplications) (
 		return out, nil
 	}
 	err = c.SaveEdits(edits...)
-	record := call.AuditRecord(c)
+	record := audited.AuditRecord(c.Request)
 	record.Resource = audit.Resource("application", out.Changes[0].Name)
 	for _, change := range out.Changes {
 		for _, field := range audit.Diff(audit.ValuesOf(change.Before), audit.ValuesOf(change.After)) {

@@ -10,11 +10,13 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // auditDefinition records one step of a batch. deleted holds the values of a topic or group that the step deletes.
-func auditDefinition(c *call.Call, step *call.Step, deleted audit.Values) {
+func auditDefinition(c *call.Call, step *sources.Step, deleted audit.Values) {
 	item := audit.Record{Action: step.Kind + "." + step.Action, Resource: audit.Resource(step.Kind, step.Name),
 		Changes: audit.Diff(deleted, nil)}
 	for _, v := range step.Settings {
@@ -31,17 +33,17 @@ func auditDefinition(c *call.Call, step *call.Step, deleted audit.Values) {
 	if step.Error != "" { // the part that failed may or may not have been applied
 		item.Outcome, item.Reason = audit.Unknown, step.Error
 	}
-	call.AuditItem(c, item)
+	audited.AuditItem(c.Request, item)
 }
 
 // definedValues returns the settings and descriptions of the topics and groups that a batch deletes, by resource.
-func definedValues(c *call.Call, steps []call.Step) map[string]audit.Values {
+func definedValues(c *call.Call, steps []sources.Step) map[string]audit.Values {
 	values, state := map[string]audit.Values{}, c.Registry.Current()
 	var names []string
 	for i := range steps {
 		if step := &steps[i]; step.Action == api.ActionDelete {
 			names = append(names, step.Name)
-			values[audit.Resource(step.Kind, step.Name)] = audit.ValuesOf(state.Info(call.RegistryKinds[step.Kind], step.Name))
+			values[audit.Resource(step.Kind, step.Name)] = audit.ValuesOf(state.Info(sources.RegistryKinds[step.Kind], step.Name))
 		}
 	}
 	if len(values) == 0 {
@@ -92,7 +94,7 @@ var userActions = map[string]string{api.AccessCreate: "user.create", api.AccessD
 	api.AccessAllow: "user.set-policy", api.AccessDeny: "user.set-policy", api.AccessRevoke: "user.revoke"}
 
 func auditUser(c *call.Call, act string, before, after audit.Values, newSecret bool) {
-	r := call.AuditRecord(c)
+	r := audited.AuditRecord(c.Request)
 	r.Action, r.Changes = userActions[act], audit.Diff(before, after)
 	if newSecret {
 		change := audit.Change{Name: "secret", After: audit.Hidden}
@@ -106,13 +108,13 @@ func auditUser(c *call.Call, act string, before, after audit.Values, newSecret b
 // auditUsers adds a separate audit record for each user that a batch changed.
 func auditUsers(c *call.Call, changes []api.UserApplied, before, after []api.AccessUser) {
 	for _, u := range changes {
-		call.AuditItem(c, audit.Record{Action: "user." + u.Action, Resource: audit.Resource("user", u.Name),
+		audited.AuditItem(c.Request, audit.Record{Action: "user." + u.Action, Resource: audit.Resource("user", u.Name),
 			Changes: audit.Diff(userValues(before, u.Name), userValues(after, u.Name))})
 	}
 }
 
 // brokerGroupOf returns what this node knows about a broker group.
-func brokerGroupOf(b call.Broker, name string) inspect.BrokerGroup {
+func brokerGroupOf(b sources.Broker, name string) inspect.BrokerGroup {
 	for _, g := range b.InspectNode().Groups {
 		if g.Name == name {
 			return g
@@ -122,7 +124,7 @@ func brokerGroupOf(b call.Broker, name string) inspect.BrokerGroup {
 }
 
 func auditLeader(c *call.Call, g *inspect.BrokerGroup, member uint64) {
-	call.AuditRecord(c).Changes = audit.Diff(audit.Values{"leader": strconv.FormatUint(g.Leader, 10)},
+	audited.AuditRecord(c.Request).Changes = audit.Diff(audit.Values{"leader": strconv.FormatUint(g.Leader, 10)},
 		audit.Values{"leader": strconv.FormatUint(member, 10)})
 }
 
@@ -136,11 +138,11 @@ func auditReplicas(c *call.Call, g *inspect.BrokerGroup, change api.MembersChang
 		slices.Sort(ids)
 		return audit.ValuesOf(map[string][]uint64{"replicas": slices.Compact(ids)})
 	}
-	call.AuditRecord(c).Changes = audit.Diff(values(before), values(after))
+	audited.AuditRecord(c.Request).Changes = audit.Diff(values(before), values(after))
 }
 
 // queueCounts returns the numbers of queues that a topic has in each broker group, or nil if they are unknown.
-func queueCounts(o call.Operator, topic string) audit.Values {
+func queueCounts(o sources.Operator, topic string) audit.Values {
 	if o == nil {
 		return nil
 	}
@@ -159,7 +161,7 @@ func queueCounts(o call.Operator, topic string) audit.Values {
 
 // auditQueues records a change of a topic's queue counts that has been made in the given broker groups.
 func auditQueues(c *call.Call, before audit.Values, change api.QueuesChange, brokerGroups []string) {
-	r := call.AuditRecord(c)
+	r := audited.AuditRecord(c.Request)
 	r.Detail("brokerGroups", strings.Join(brokerGroups, ", "))
 	if len(brokerGroups) == 0 {
 		return

@@ -13,7 +13,10 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/state/audit"
+	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // auditExportPage is the number of records that an export requests at a time.
@@ -49,12 +52,12 @@ func (f *auditFilter) query(limit int) audit.Query {
 
 func auditPage(c *call.Call, ctx context.Context, q audit.Query) (audit.Result, error) {
 	if c.Audit == nil {
-		return audit.Result{}, &call.Problem{Status: http.StatusServiceUnavailable, Title: "the audit log is unavailable",
-			Detail: call.NotConnected, Next: "use the console of a broker node"}
+		return audit.Result{}, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "the audit log is unavailable",
+			Detail: sources.NotConnected, Next: "use the console of a broker node"}
 	}
 	result, err := c.Audit.Search(ctx, q)
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
-		err = &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the audit log", Detail: call.Clip(err.Error()),
+		err = &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the audit log", Detail: problem.Clip(err.Error()),
 			Next: "check the cluster's status, or use a node with a replica of the first broker group", Cause: err}
 	}
 	return result, err
@@ -68,9 +71,9 @@ type auditSearch struct {
 func SearchAudit(c *call.Call, in *auditSearch) (*audit.Result, error) {
 	q, ok := in.query(in.MaxResults()), true
 	if q.Before, ok = audit.ParseCursor(in.Before); in.Before != "" && !ok {
-		return nil, call.BadParam("before", in.Before, "the value of next in an earlier response")
+		return nil, problem.BadParam("before", in.Before, "the value of next in an earlier response")
 	}
-	ctx, err := c.AcquireHeavy(call.RequestTimeout)
+	ctx, err := c.AcquireHeavy(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +126,7 @@ func ExportAudit(c *call.Call, in *auditExport, file *call.Download) error {
 		}
 		q.Before, _ = audit.ParseCursor(result.Next)
 		if result, err = auditPage(c, ctx, q); err != nil {
-			notes = append(notes, fmt.Sprintf("truncated after %d records: %s", written, call.Clip(err.Error())))
+			notes = append(notes, fmt.Sprintf("truncated after %d records: %s", written, problem.Clip(err.Error())))
 			break
 		}
 	}

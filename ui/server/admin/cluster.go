@@ -8,7 +8,10 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func Cluster(c *call.Call, _ *call.None) (*inspect.Cluster, error) {
@@ -19,14 +22,14 @@ func Cluster(c *call.Call, _ *call.None) (*inspect.Cluster, error) {
 }
 
 // changeCluster logs the request for a change of the topology, and returns the Cluster through which to make it.
-func changeCluster(c *call.Call, request any) call.Cluster {
-	call.AuditRecord(c).Details = audit.ValuesOf(request)
-	c.Log.Info("console: cluster change requested", "id", call.RequestIDOf(c.Request), "path", call.Clip(c.Request.URL.Path), "by", c.Actor())
+func changeCluster(c *call.Call, request any) sources.Cluster {
+	audited.AuditRecord(c.Request).Details = audit.ValuesOf(request)
+	c.Log.Info("console: cluster change requested", "id", audited.RequestIDOf(c.Request), "path", problem.Clip(c.Request.URL.Path), "by", c.Actor())
 	return c.Cluster.As(c.Actor())
 }
 
 func AddGroup(c *call.Call, _ *call.None, b *api.GroupAdd) (*api.Changed, error) {
-	return call.ChangedGroups([]string{b.Name},
+	return problem.ChangedGroups([]string{b.Name},
 		changeCluster(c, b).Change(inspect.ClusterChange{Kind: inspect.AddGroup, Group: b.Name, Nodes: b.Nodes,
 			Addrs: b.Addresses}))
 }
@@ -42,7 +45,7 @@ func MoveLeader(c *call.Call, in *brokerGroupPath, b *api.LeaderMove) (*api.Chan
 	if err == nil {
 		auditLeader(c, &before, b.Member)
 	}
-	return call.ChangedGroups([]string{group}, err)
+	return problem.ChangedGroups([]string{group}, err)
 }
 
 func ChangeMembers(c *call.Call, in *brokerGroupPath, b *api.MembersChange) (*api.Changed, error) {
@@ -52,7 +55,7 @@ func ChangeMembers(c *call.Call, in *brokerGroupPath, b *api.MembersChange) (*ap
 	if err == nil {
 		auditReplicas(c, &before, *b)
 	}
-	return call.ChangedGroups([]string{group}, err)
+	return problem.ChangedGroups([]string{group}, err)
 }
 
 type nodePath struct {
@@ -71,34 +74,34 @@ func changeNode(c *call.Call, text string, b any, change inspect.ClusterChange) 
 	node, err := strconv.ParseUint(text, 10, 64)
 	change.Node = node
 	if err != nil || node == 0 {
-		return nil, call.BadParam("node", text, "a node ID of 1 or greater")
+		return nil, problem.BadParam("node", text, "a node ID of 1 or greater")
 	}
-	return call.ChangedGroups(nil, changeCluster(c, b).Change(change))
+	return problem.ChangedGroups(nil, changeCluster(c, b).Change(change))
 }
 
 func ChangeRetention(c *call.Call, _ *call.None, b *inspect.RetentionChange) (*inspect.RetentionPlan, error) {
 	plan, err := changeCluster(c, b).ChangeRetention(*b)
-	if call.ResponseCode(err) == call.ResponseUnavailable {
-		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "the outcome is unknown", Detail: call.Clip(err.Error()),
+	if call.ResponseCode(err) == problem.ResponseUnavailable {
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "the outcome is unknown", Detail: problem.Clip(err.Error()),
 			Next: "check the cluster's status, and try again", Cause: err}
 	}
 	if err != nil {
-		return nil, call.ChangeProblem(err)
+		return nil, problem.ChangeProblem(err)
 	}
-	call.AuditRecord(c).Changes = audit.Diff(audit.ValuesOf(plan.Before), audit.ValuesOf(plan.After))
+	audited.AuditRecord(c.Request).Changes = audit.Diff(audit.ValuesOf(plan.Before), audit.ValuesOf(plan.After))
 	return &plan, nil
 }
 
 func ChangeQueues(c *call.Call, in *call.TopicPath, b *api.QueuesChange) (*api.Changed, error) {
 	topic := in.Topic
 	if b.Read < 0 || b.Write < 0 || b.Read == 0 && b.Write == 0 {
-		return nil, call.BadParam("readQueues, writeQueues", fmt.Sprintf("%d, %d", b.Read, b.Write),
+		return nil, problem.BadParam("readQueues, writeQueues", fmt.Sprintf("%d, %d", b.Read, b.Write),
 			"at least one positive count; 0 leaves a count unchanged")
 	}
 	before := queueCounts(c.Operator, topic)
 	groups, err := changeCluster(c, b).ChangeQueues(topic, *b)
 	auditQueues(c, before, *b, groups)
-	return call.ChangedGroups(groups, err)
+	return problem.ChangedGroups(groups, err)
 }
 
 // Actions reports whether the caller can make changes, so that the console can hide controls that

@@ -7,6 +7,8 @@ import (
 
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 type definitionsQuery struct {
@@ -28,14 +30,14 @@ func Definitions(c *call.Call, in *definitionsQuery) (*api.Definitions, error) {
 }
 
 func TopicSettings(c *call.Call, in *call.TopicPath) (*api.StoredSettings, error) {
-	return storedSettings(c, call.Operator.StoredTopic, in.Topic)
+	return storedSettings(c, sources.Operator.StoredTopic, in.Topic)
 }
 
 func GroupSettings(c *call.Call, in *call.GroupPath) (*api.StoredSettings, error) {
-	return storedSettings(c, call.Operator.StoredGroup, in.Group)
+	return storedSettings(c, sources.Operator.StoredGroup, in.Group)
 }
 
-func storedSettings(c *call.Call, read func(call.Operator, string) (map[string]string, error), name string) (*api.StoredSettings, error) {
+func storedSettings(c *call.Call, read func(sources.Operator, string) (map[string]string, error), name string) (*api.StoredSettings, error) {
 	o, err := call.RequireOperator(c.Operator)
 	if err != nil {
 		return nil, err
@@ -47,7 +49,7 @@ func storedSettings(c *call.Call, read func(call.Operator, string) (map[string]s
 	return &api.StoredSettings{ByBrokerGroup: has}, nil
 }
 
-// allDefinitions is like call.Definer's Definitions, but adds the descriptions.
+// allDefinitions is like sources.Definer's Definitions, but adds the descriptions.
 func allDefinitions(c *call.Call, withDefaults bool, only ...string) (api.Definitions, error) {
 	o, err := call.RequireOperator(c.Operator)
 	if err != nil {
@@ -62,6 +64,6 @@ func allDefinitions(c *call.Call, withDefaults bool, only ...string) (api.Defini
 }
 
 func settingsUnavailable(err error) error {
-	return &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the settings of every broker group",
-		Detail: call.Clip(err.Error()), Next: "nothing was changed; check the cluster's status, and try again", Cause: err}
+	return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the settings of every broker group",
+		Detail: problem.Clip(err.Error()), Next: "nothing was changed; check the cluster's status, and try again", Cause: err}
 }

@@ -14,13 +14,16 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 var applyModes = []string{api.ModeCreate, api.ModeUpdate, api.ModeMerge, api.ModeReplace}
 
 func ApplyDefinitions(c *call.Call, _ *call.None, r *api.ApplyDefinitions) (*api.ResourceChanges, error) {
 	if !slices.Contains(applyModes, r.Mode) {
-		return nil, call.BadParam("mode", r.Mode, call.OneOf(applyModes...))
+		return nil, problem.BadParam("mode", r.Mode, problem.OneOf(applyModes...))
 	}
 	if err := call.CheckCount("topics and groups", len(r.Topics)+len(r.Groups), call.MaxBatchEntries); err != nil {
 		return nil, err
@@ -62,14 +65,14 @@ func runBatch(c *call.Call, b *manage.Batch) (*api.ResourceChanges, error) {
 }
 
 // validateBatch sets the status of each step to planned or invalid, and returns a problem if the batch must not run.
-func validateBatch(c *call.Call, b *manage.Batch) *call.Problem {
-	p := &call.Problem{Status: http.StatusBadRequest, Title: "nothing was changed",
+func validateBatch(c *call.Call, b *manage.Batch) *problem.Problem {
+	p := &problem.Problem{Status: http.StatusBadRequest, Title: "nothing was changed",
 		Next: "correct the request; a dry run lists every invalid entry"}
-	p.Detail = call.HideTokens(b.Validate(func(step *call.Step) error {
-		check := call.ChangeCheck{Cluster: checkPolicies(step), Team: func(t *call.TeamScope, _ string) error { return t.MayApply(step) }}
+	p.Detail = problem.HideTokens(b.Validate(func(step *sources.Step) error {
+		check := call.ChangeCheck{Cluster: checkPolicies(step), Team: func(t *teams.TeamScope, _ string) error { return t.MayApply(step) }}
 		err := c.MayChange(check, step.Name)
 		if err != nil {
-			p.Status, p.Next = http.StatusForbidden, call.ProblemOf(err).Next
+			p.Status, p.Next = http.StatusForbidden, problem.ProblemOf(err).Next
 		}
 		return err
 	}))
@@ -84,8 +87,8 @@ func validateBatch(c *call.Call, b *manage.Batch) *call.Problem {
 }
 
 // checkPolicies returns a check that no policy denies the step to a user. name is that of the step's topic or group.
-func checkPolicies(s *call.Step) func(users call.People, user, name string, from netip.Addr) error {
-	return func(users call.People, user, name string, from netip.Addr) error {
+func checkPolicies(s *sources.Step) func(users sources.People, user, name string, from netip.Addr) error {
+	return func(users sources.People, user, name string, from netip.Addr) error {
 		mayChange := users.MayChangeGroup
 		if s.Kind == api.KindTopic {
 			mayChange = users.MayChangeTopic
@@ -101,7 +104,7 @@ func checkRegistrySize(c *call.Call, b *manage.Batch) error {
 	if len(change.Edits) == 0 {
 		return nil
 	}
-	_, err := call.TryEdits(c.Registry.Current(), call.ShareOf(c.User), &change)
+	_, err := teams.TryEdits(c.Registry.Current(), teams.ShareOf(c.User), &change)
 	return err
 }
 
@@ -110,7 +113,7 @@ func executeBatch(c *call.Call, b *manage.Batch) string {
 	c.AllowWriting(manage.BatchTimeout + call.StreamTimeout)
 	deleted := definedValues(c, b.Steps)
 	failure := b.Run(c.Ctx, func(edits []registry.Edit) error { // even if the client has disconnected
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Ctx), call.RequestTimeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Ctx), api.RequestTimeout)
 		defer cancel()
 		return c.SaveEditsWithin(ctx, edits)
 	})
@@ -120,14 +123,14 @@ func executeBatch(c *call.Call, b *manage.Batch) string {
 	return failure
 }
 
-func auditStep(c *call.Call, step *call.Step, deleted map[string]audit.Values) {
+func auditStep(c *call.Call, step *sources.Step, deleted map[string]audit.Values) {
 	if step.Action == api.ActionNone || step.Status == api.StatusNotStarted {
 		return
 	}
 	auditDefinition(c, step, deleted[audit.Resource(step.Kind, step.Name)])
 	var err error
 	if step.Error != "" {
-		err = &call.Problem{Title: step.Status, Detail: step.Error}
+		err = &problem.Problem{Title: step.Status, Detail: step.Error}
 	}
 	var changes []string
 	for _, v := range step.Settings {

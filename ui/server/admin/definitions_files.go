@@ -10,12 +10,14 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/definition"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
 
 func checkKind(kind string) error {
-	if call.RegistryKinds[kind] == "" {
-		return call.BadParam("kind", kind, call.OneOf(api.KindTopic, api.KindGroup))
+	if sources.RegistryKinds[kind] == "" {
+		return problem.BadParam("kind", kind, problem.OneOf(api.KindTopic, api.KindGroup))
 	}
 	return nil
 }
@@ -75,12 +77,12 @@ func ParseDefinitions(c *call.Call, _ *call.None, r *api.ParseDefinitions) (*api
 	}
 	file, err := base64.StdEncoding.DecodeString(r.File)
 	if err != nil {
-		return nil, call.BadParam("file", r.File, "Base64")
+		return nil, problem.BadParam("file", r.File, "Base64")
 	}
 	if len(file) > call.MaxImportBytes {
 		return nil, unreadableFile(fmt.Errorf("it has %d bytes, and the limit is %d", len(file), call.MaxImportBytes))
 	}
-	if _, err := c.AcquireHeavy(call.RequestTimeout); err != nil { // a workbook takes much memory while it is read
+	if _, err := c.AcquireHeavy(api.RequestTimeout); err != nil { // a workbook takes much memory while it is read
 		return nil, err
 	}
 	out, err := parseFile(c, r.Kind, definition.File{Data: file, Sheet: r.Sheet, Encoding: r.Encoding})
@@ -97,7 +99,7 @@ func parseFile(c *call.Call, kind string, file definition.File) (out api.ParsedD
 	switch text, _ := file.Text(); { // ReadTable reports a file that is not text
 	case strings.HasPrefix(strings.TrimSpace(text), "{"):
 		out, err = c.Operator.ParseMetadata([]byte(text))
-		if err != nil && call.ResponseCode(err) != call.ResponseInvalid {
+		if err != nil && call.ResponseCode(err) != problem.ResponseInvalid {
 			return out, settingsUnavailable(err)
 		}
 	case kind == api.KindTopic:
@@ -116,5 +118,5 @@ func parseFile(c *call.Call, kind string, file definition.File) (out api.ParsedD
 }
 
 func unreadableFile(err error) error {
-	return call.UnreadableFile("cannot import the file", "correct the file; an export shows the expected form", err)
+	return problem.UnreadableFile("cannot import the file", "correct the file; an export shows the expected form", err)
 }

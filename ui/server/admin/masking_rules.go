@@ -11,7 +11,11 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/masking"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 const maskingTrialMessages = 100
@@ -24,7 +28,7 @@ func Masking(c *call.Call, _ *call.None) (*api.Masking, error) {
 			continue
 		}
 		r := rules[o.Name]
-		m := api.TopicMasking{Topic: o.Name, Rule: r.Spec, MayUnmask: call.MayUnmask(user, r), ChangedBy: o.ChangedBy,
+		m := api.TopicMasking{Topic: o.Name, Rule: r.Spec, MayUnmask: masked.MayUnmask(user, r), ChangedBy: o.ChangedBy,
 			ChangedAt: o.ChangedAt, Version: o.Version}
 		if !out.MayChange {
 			m.Rule.UnmaskUsers, m.Rule.UnmaskTeams = nil, nil
@@ -40,11 +44,11 @@ func SetMasking(c *call.Call, in *call.TopicPath, b *api.SetMasking) (*api.Maski
 	old := c.Masks.Of(c.Registry.Current())[topic]
 	switch _, exists := c.Broker.InspectTopic(topic); {
 	case b.Delete && old == nil:
-		return nil, call.NotFound("no masking rule for the topic", topic)
-	case !call.IsUserTopic(topic):
-		return nil, call.BadParam("topic", topic, "the topic to which producers send; its rule also covers its retries and dead letters")
+		return nil, problem.NotFound("no masking rule for the topic", topic)
+	case !masked.IsUserTopic(topic):
+		return nil, problem.BadParam("topic", topic, "the topic to which producers send; its rule also covers its retries and dead letters")
 	case !exists && old == nil:
-		return nil, call.NotFound("no such topic", topic)
+		return nil, problem.NotFound("no such topic", topic)
 	}
 	var out api.MaskingTrial
 	var before, after audit.Values
@@ -53,18 +57,18 @@ func SetMasking(c *call.Call, in *call.TopicPath, b *api.SetMasking) (*api.Maski
 		before = audit.ValuesOf(old.Spec)
 	}
 	if b.Delete {
-		call.AuditRecord(c).Action = "masking.delete"
+		audited.AuditRecord(c.Request).Action = "masking.delete"
 	} else {
 		rule, err := masking.Compile(b.Rule)
 		if err != nil {
-			return nil, &call.Problem{Status: http.StatusBadRequest, Title: "invalid masking rule", Detail: err.Error(), Next: "correct the rule"}
+			return nil, &problem.Problem{Status: http.StatusBadRequest, Title: "invalid masking rule", Detail: err.Error(), Next: "correct the rule"}
 		}
 		out, after = tryMasking(c, topic, rule), audit.ValuesOf(rule.Spec)
 		edit.Spec, _ = json.Marshal(rule.Spec) // it cannot fail
 	}
 	if !b.DryRun {
 		err := c.SaveEdits(edit)
-		call.AuditRecord(c).Changes = audit.Diff(before, after)
+		audited.AuditRecord(c.Request).Changes = audit.Diff(before, after)
 		c.LogAction("change masking", err, "topic", topic)
 		if err != nil {
 			return nil, err
@@ -78,7 +82,7 @@ func tryMasking(c *call.Call, topic string, rule *masking.Rule) api.MaskingTrial
 	out := api.MaskingTrial{Rule: rule.Spec}
 	fields, properties := map[string]bool{}, map[string]bool{}
 	t, _ := c.Broker.InspectTopic(topic)
-	queues := call.Only(t.Queues, func(q *inspect.Queue) bool { return q.Max > q.Min })
+	queues := teams.Only(t.Queues, func(q *inspect.Queue) bool { return q.Max > q.Min })
 	for _, q := range queues[:min(len(queues), maskingTrialMessages)] {
 		n := max(1, maskingTrialMessages/len(queues))
 		views, _ := c.Broker.Read(q.Broker, topic, q.ID, max(q.Min, q.Max-int64(n)), n)

@@ -10,7 +10,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func Migration(c *call.Call, _ *call.None) (*api.Migration, error) {
@@ -19,7 +22,7 @@ func Migration(c *call.Call, _ *call.None) (*api.Migration, error) {
 	}
 	m, err := c.Migration.Status()
 	if err != nil {
-		return nil, call.BrokerFailed("the state of the migration is unknown", err)
+		return nil, problem.BrokerFailed("the state of the migration is unknown", err)
 	}
 	if m.Carry != nil {
 		render(&m.Carry.Note)
@@ -48,9 +51,9 @@ func PreviewMigration(c *call.Call, _ *call.None, b *api.MigrationStep) (*api.Mi
 }
 
 func Migrate(c *call.Call, _ *call.None, b *api.MigrationStep) (*api.MigrationPlan, error) {
-	audited := *b
-	audited.Secret = ""
-	call.AuditRecord(c).Details = audit.ValuesOf(audited)
+	recorded := *b
+	recorded.Secret = ""
+	audited.AuditRecord(c.Request).Details = audit.ValuesOf(recorded)
 	plan, err := migrationStep(c, b, true)
 	if err != nil || !plan.Blocked {
 		return plan, err
@@ -61,13 +64,13 @@ func Migrate(c *call.Call, _ *call.None, b *api.MigrationStep) (*api.MigrationPl
 			reasons = append(reasons, api.MigrationTexts.Text(c.Locale, n.Code, n.Values))
 		}
 	}
-	return nil, &call.Problem{Status: http.StatusConflict, Title: "nothing was changed", Detail: strings.Join(reasons, " "),
+	return nil, &problem.Problem{Status: http.StatusConflict, Title: "nothing was changed", Detail: strings.Join(reasons, " "),
 		Next: "preview the step again"}
 }
 
 func migrationStep(c *call.Call, b *api.MigrationStep, apply bool) (*api.MigrationPlan, error) {
 	if c.Migration == nil {
-		return nil, call.NothingSaved(call.NotConnected, "use the console of a node with the broker role")
+		return nil, problem.NothingSaved(sources.NotConnected, "use the console of a node with the broker role")
 	}
 	// A step may have to read every scheduled message of the Apache cluster.
 	c.AllowWriting(call.JobTimeout)
@@ -77,7 +80,7 @@ func migrationStep(c *call.Call, b *api.MigrationStep, apply bool) (*api.Migrati
 	}
 	plan, err := c.Migration.Step(ctx, b, apply, c.Actor())
 	if err != nil && !errors.As(err, new(*manage.InvalidError)) {
-		return nil, call.ChangeProblem(err)
+		return nil, problem.ChangeProblem(err)
 	}
 	if err == nil {
 		renderAll(plan.Notes, plan.Topics)

@@ -18,7 +18,12 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // Limits of teams.
@@ -104,7 +109,7 @@ type teamPath struct {
 	Team string `path:"team" resource:"team" doc:"Team name."`
 }
 
-var errTeamsObserved = &call.Problem{Status: http.StatusConflict, Title: "teams cannot be changed while access.mode is observe",
+var errTeamsObserved = &problem.Problem{Status: http.StatusConflict, Title: "teams cannot be changed while access.mode is observe",
 	Detail: "in this mode the console checks no credentials, not even the admin's, so anyone could give a team access",
 	Next: "set access.mode to enforce and repeat this; to prepare for that, give each member the same access with " +
 		"contrail user allow USER 'Topic:PREFIX*' 'Group:PREFIX*' --actions All"}
@@ -120,22 +125,22 @@ func SetTeam(c *call.Call, in *teamPath, b *api.SetTeam) (*api.TeamChanged, erro
 	}
 	var badName error
 	if err := manage.CheckTeam(in.Team); err != nil || strings.Contains(in.Team, "*") || strings.TrimSpace(in.Team) != in.Team {
-		badName = call.BadParam("team", in.Team, fmt.Sprintf("1 to %d characters on one line, without * or surrounding spaces", manage.MaxTeam))
+		badName = problem.BadParam("team", in.Team, fmt.Sprintf("1 to %d characters on one line, without * or surrounding spaces", manage.MaxTeam))
 	}
 	state := c.Registry.Current()
 	out := api.TeamChanged{Before: describeTeam(state, in.Team, teamMembers(c)[in.Team])}
 	var err error
 	out.After, err = planTeam(c, state, out.Before, b)
-	if err = parse.Join(call.InField("team", badName), err); err != nil || b.DryRun {
+	if err = parse.Join(problem.InField("team", badName), err); err != nil || b.DryRun {
 		return &out, err
 	}
 	edit, after := registry.Edit{Kind: registry.KindTeam, Name: in.Team, IfVersion: cmp.Or(b.IfVersion, &out.Before.Version)}, &out.After
 	if *edit.IfVersion != out.Before.Version { // fail before any member leaves
 		_, err := state.Apply(&registry.Change{Edits: []registry.Edit{edit}}, time.Now())
-		return nil, call.RejectedEdits(err)
+		return nil, sources.RejectedEdits(err)
 	}
 	if b.Delete {
-		call.AuditRecord(c).Action = "team.delete"
+		audited.AuditRecord(c.Request).Action = "team.delete"
 	} else {
 		edit.Spec, _ = json.Marshal(registry.Team{Topics: after.Topics, Groups: after.Groups, Receiver: after.Receiver,
 			Grants: after.Grants}) // it cannot fail
@@ -148,7 +153,7 @@ func SetTeam(c *call.Call, in *teamPath, b *api.SetTeam) (*api.TeamChanged, erro
 	}
 	before := out.Before
 	before.Version = 0 // it is not part of the change
-	call.AuditRecord(c).Changes = audit.Diff(audit.ValuesOf(before), audit.ValuesOf(out.After))
+	audited.AuditRecord(c.Request).Changes = audit.Diff(audit.ValuesOf(before), audit.ValuesOf(out.After))
 	c.LogAction("change team", err, "team", in.Team)
 	return &out, err
 }
@@ -156,26 +161,26 @@ func SetTeam(c *call.Call, in *teamPath, b *api.SetTeam) (*api.TeamChanged, erro
 // planTeam validates a request, and returns the team after it.
 func planTeam(c *call.Call, state *registry.State, before api.Team, b *api.SetTeam) (t api.Team, err error) {
 	t.Members, err = planMembers(c, &before, b)
-	badMembers := call.InField("join", err)
+	badMembers := problem.InField("join", err)
 	t.Name = before.Name
 	switch {
 	case b.Delete && !before.Defined:
-		return t, cmp.Or[error](badMembers, call.NotFound("no such team", t.Name))
+		return t, cmp.Or[error](badMembers, problem.NotFound("no such team", t.Name))
 	case b.Delete:
 		return t, badMembers
 	case !before.Defined && len(state.Teams()) >= maxTeams:
-		return t, call.NothingSaved(fmt.Sprintf("the cluster already has the maximum of %d teams", maxTeams), "delete a team")
+		return t, problem.NothingSaved(fmt.Sprintf("the cluster already has the maximum of %d teams", maxTeams), "delete a team")
 	}
 	t.Defined, t.Grants = true, c.User != nil
 	t.Receiver = strings.TrimSpace(*cmp.Or(b.Receiver, &before.Receiver))
 	var badReceiver, badTopics, badGroups error
 	if _, ok := state.Get(policy.KindReceiver, t.Receiver); t.Receiver != "" && !ok {
-		badReceiver = call.NotFound("no such stored receiver", t.Receiver)
+		badReceiver = problem.NotFound("no such stored receiver", t.Receiver)
 	}
 	t.Topics, badTopics = planPatterns(state, t.Name, api.KindTopic, *cmp.Or(b.Topics, &before.Topics), b.Adopt)
 	t.Groups, badGroups = planPatterns(state, t.Name, api.KindGroup, *cmp.Or(b.Groups, &before.Groups), b.Adopt)
-	return t, parse.Join(badMembers, call.InField("receiver", badReceiver), call.InField("topics", badTopics),
-		call.InField("groups", badGroups))
+	return t, parse.Join(badMembers, problem.InField("receiver", badReceiver), problem.InField("topics", badTopics),
+		problem.InField("groups", badGroups))
 }
 
 // planMembers returns a team's members after a request. Users that had its name only as a label must be accepted
@@ -184,36 +189,36 @@ func planMembers(c *call.Call, before *api.Team, b *api.SetTeam) ([]string, erro
 	users := clusterUsers(c)
 	for _, name := range slices.Concat(b.Join, b.Leave) {
 		if !slices.ContainsFunc(users, func(u api.AccessUser) bool { return u.Name == name }) {
-			return nil, call.NotFound("no such user", name)
+			return nil, problem.NotFound("no such user", name)
 		}
 		if slices.Contains(b.Join, name) && slices.Contains(b.Leave, name) {
-			return nil, call.BadParam("join", name, "a user that does not also leave")
+			return nil, problem.BadParam("join", name, "a user that does not also leave")
 		}
 	}
-	staying := call.Only(before.Members, func(name *string) bool { return !slices.Contains(b.Leave, *name) && !slices.Contains(b.Join, *name) })
+	staying := teams.Only(before.Members, func(name *string) bool { return !slices.Contains(b.Leave, *name) && !slices.Contains(b.Join, *name) })
 	if len(staying) > 0 && !before.Grants && !b.Adopt && !b.Delete {
-		return nil, call.NothingSaved(fmt.Sprintf("these users have the label %q, and would gain access to what the team owns: %s",
-			before.Name, call.Clip(strings.Join(staying, ", "))), "list each of them in join or leave, or accept them with adopt")
+		return nil, problem.NothingSaved(fmt.Sprintf("these users have the label %q, and would gain access to what the team owns: %s",
+			before.Name, problem.Clip(strings.Join(staying, ", "))), "list each of them in join or leave, or accept them with adopt")
 	}
 	return slices.Compact(slices.Sorted(slices.Values(append(staying, b.Join...)))), nil
 }
 
 // TeamPatterns validates a team's patterns of one kind, and returns them sorted and without those that others cover.
 func TeamPatterns(kind string, given []string) (kept []string, err error) {
-	all := call.Only(given, func(p *string) bool { *p = strings.TrimSpace(*p); return *p != "" })
+	all := teams.Only(given, func(p *string) bool { *p = strings.TrimSpace(*p); return *p != "" })
 	// Each prefix comes just before what it covers.
 	order := strings.NewReplacer("*", "\x00")
 	slices.SortFunc(all, func(a, b string) int { return cmp.Compare(order.Replace(a+"\x01"), order.Replace(b+"\x01")) })
 	for _, pattern := range all {
 		if !teamPattern.MatchString(pattern) {
-			return nil, call.BadParam(kind+"s", pattern, "a name, or the start of one followed by *")
+			return nil, problem.BadParam(kind+"s", pattern, "a name, or the start of one followed by *")
 		}
 		if len(kept) == 0 || !registry.Covers(kept[len(kept)-1], pattern) {
 			kept = append(kept, pattern)
 		}
 	}
 	if len(kept) > maxTeamPatterns {
-		return nil, call.BadParam(kind+"s", call.Itoa(len(kept)), fmt.Sprintf("at most %d names and prefixes", maxTeamPatterns))
+		return nil, problem.BadParam(kind+"s", call.Itoa(len(kept)), fmt.Sprintf("at most %d names and prefixes", maxTeamPatterns))
 	}
 	return kept, nil
 }
@@ -222,8 +227,8 @@ func TeamPatterns(kind string, given []string) (kept []string, err error) {
 func planPatterns(state *registry.State, team, kind string, given []string, adopt bool) (kept []string, err error) {
 	all := slices.Clone(given)
 	if adopt {
-		for _, o := range state.List(call.RegistryKinds[kind]) {
-			if state.Info(o.Kind, o.Name).Team == team && call.IsUserTopic(o.Name) {
+		for _, o := range state.List(sources.RegistryKinds[kind]) {
+			if state.Info(o.Kind, o.Name).Team == team && masked.IsUserTopic(o.Name) {
 				all = append(all, o.Name)
 			}
 		}
@@ -235,7 +240,7 @@ func planPatterns(state *registry.State, team, kind string, given []string, adop
 		for _, theirs := range map[string][]string{api.KindTopic: other.Topics, api.KindGroup: other.Groups}[kind] {
 			overlaps := func(ours string) bool { return registry.Covers(ours, theirs) || registry.Covers(theirs, ours) }
 			if i := slices.IndexFunc(kept, overlaps); name != team && i >= 0 {
-				return nil, call.NothingSaved(fmt.Sprintf("the %s %q overlaps %q of team %q", call.KindNames[kind], kept[i], theirs, name),
+				return nil, problem.NothingSaved(fmt.Sprintf("the %s %q overlaps %q of team %q", teams.KindNames[kind], kept[i], theirs, name),
 					"choose a narrower prefix, or change the other team first")
 			}
 		}
@@ -249,12 +254,12 @@ func setMembership(c *call.Call, team string, names []string, member bool) error
 		if !slices.Contains(names, u.Name) || slices.Contains(u.Teams, team) == member {
 			continue
 		}
-		teams := call.Only(u.Teams, func(name *string) bool { return *name != team })
+		teams := teams.Only(u.Teams, func(name *string) bool { return *name != team })
 		if member {
 			teams = append(teams, team)
 		}
 		if _, err := c.Access.ChangeAccess(c.Actor(), u.Name, api.AccessChange{Act: api.AccessTeams, Teams: teams}); err != nil {
-			return call.ChangeProblem(fmt.Errorf("user %s: %w", u.Name, err))
+			return problem.ChangeProblem(fmt.Errorf("user %s: %w", u.Name, err))
 		}
 	}
 	return nil

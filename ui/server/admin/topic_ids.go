@@ -12,6 +12,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 const (
@@ -23,7 +25,7 @@ const (
 func TopicIDs(c *call.Call, in *call.TopicPath) (*api.TopicIDs, error) {
 	t, ok := c.Broker.InspectTopic(in.Topic)
 	if !ok {
-		return nil, call.NotFound("no such topic", in.Topic)
+		return nil, problem.NotFound("no such topic", in.Topic)
 	}
 	if err := c.MayRead([]byte(t.Name)); err != nil {
 		return nil, err
@@ -37,7 +39,7 @@ func TopicIDs(c *call.Call, in *call.TopicPath) (*api.TopicIDs, error) {
 	out := summarizeIDs(manage.IDRule(&t), found.Messages)
 	out.Topic, out.Enabled = t.Name, c.IndexesIDs()
 	out.Answer, out.Reason = found.Answer, found.Reason
-	if call.MaskOf(c.Ctx).HidesKeys(t.Name) {
+	if masked.MaskOf(c.Ctx).HidesKeys(t.Name) {
 		out.WithKeys = nil
 	}
 	return out, nil

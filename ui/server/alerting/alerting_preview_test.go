@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/trailtest"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/notrail"
 )
 
 // steadyTrail has 100 messages in each minute. 30 of them are unmatched in the minute at burst, and it has a gap at lost.
@@ -65,7 +65,7 @@ func TestPreviewOfADeadline(t *testing.T) {
 		t.Fatal(err)
 	}
 	from := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
-	if _, err := previewMisses(t.Context(), call.NoTrail{}, rule, inspect.Group{}, from, from.Add(time.Hour)); !errors.Is(err, call.ErrNoTrail) {
+	if _, err := previewMisses(t.Context(), notrail.NoTrail{}, rule, inspect.Group{}, from, from.Add(time.Hour)); !errors.Is(err, notrail.ErrNoTrail) {
 		t.Errorf("without a trail: %v", err)
 	}
 	store := steadyTrail{burst: from.Add(119 * time.Minute), lost: from.Add(200 * time.Minute)}

@@ -15,6 +15,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // Limits on lists of alerts.
@@ -107,14 +109,14 @@ func Alert(c *call.Call, in *alertPath) (*api.Incident, error) {
 	return incident(c, in.ID)
 }
 
-var errAlertsDisabled = &call.Problem{Status: http.StatusServiceUnavailable, Title: "alerting is disabled",
+var errAlertsDisabled = &problem.Problem{Status: http.StatusServiceUnavailable, Title: "alerting is disabled",
 	Detail: "alerts.enabled is false", Next: "set alerts.enabled to true"}
 
 func incident(c *call.Call, id string) (*api.Incident, error) {
 	v := c.Alerts.View()
 	a, ok := v.Find(id)
 	if !ok {
-		return nil, call.NotFound("no such alert, or it resolved more than 30 days ago", id)
+		return nil, problem.NotFound("no such alert, or it resolved more than 30 days ago", id)
 	}
 	out := api.Incident{Now: time.Now().UnixMilli(), Alert: a, Page: a.Page()}
 	out.Localize(catalog.Locale{})
@@ -154,7 +156,7 @@ func related(a, b *engine.Alert) bool {
 
 func AcknowledgeAlert(c *call.Call, in *alertPath, b *api.AcknowledgeAlert) (*api.Incident, error) {
 	if len(b.Note) > call.MaxTextBytes {
-		return nil, call.BadParam("note", b.Note, fmt.Sprintf("at most %d bytes, got %d", call.MaxTextBytes, len(b.Note)))
+		return nil, problem.BadParam("note", b.Note, fmt.Sprintf("at most %d bytes, got %d", call.MaxTextBytes, len(b.Note)))
 	}
 	return applyAlertAction(c, in.ID, &engine.Action{Do: engine.DoAcknowledge, Text: b.Note})
 }
@@ -164,7 +166,7 @@ func MuteAlert(c *call.Call, in *alertPath, b *api.MuteAlert) (*api.Incident, er
 		return nil, err
 	}
 	if most := int64(engine.MaxMuteDuration.Minutes()); b.Minutes < 1 || b.Minutes > most {
-		return nil, call.BadParam("minutes", fmt.Sprint(b.Minutes), fmt.Sprintf("1 to %d", most))
+		return nil, problem.BadParam("minutes", fmt.Sprint(b.Minutes), fmt.Sprintf("1 to %d", most))
 	}
 	return applyAlertAction(c, in.ID, &engine.Action{Do: engine.DoMute, Text: b.Reason, For: time.Duration(b.Minutes) * time.Minute,
 		Whole: b.Whole})
@@ -180,28 +182,28 @@ func applyAlertAction(c *call.Call, id string, act *engine.Action) (*api.Inciden
 		return nil, errAlertsDisabled
 	}
 	act.ID, act.By = id, c.Actor()
-	ctx, cancel := context.WithTimeout(c.Ctx, call.RequestTimeout)
+	ctx, cancel := context.WithTimeout(c.Ctx, api.RequestTimeout)
 	defer cancel()
 	err := c.Alerts.Do(ctx, act)
 	c.LogAction(act.Do+" alert", err, "alarm", id, "text", act.Text)
-	var rejected *call.Problem
+	var rejected *problem.Problem
 	switch {
 	case errors.As(err, &rejected):
 		return nil, rejected
 	case errors.Is(err, engine.ErrNoAlert):
-		return nil, call.NotFound("no such alert", id)
+		return nil, problem.NotFound("no such alert", id)
 	case errors.Is(err, engine.ErrNotFiring):
-		return nil, &call.Problem{Status: http.StatusConflict, Title: "the action is not possible for this alert",
+		return nil, &problem.Problem{Status: http.StatusConflict, Title: "the action is not possible for this alert",
 			Detail: "the alert is not firing", Next: "reload the alert"}
 	case errors.Is(err, engine.ErrSilenced):
-		return nil, &call.Problem{Status: http.StatusConflict, Title: "cannot unmute the alert", Detail: err.Error(),
+		return nil, &problem.Problem{Status: http.StatusConflict, Title: "cannot unmute the alert", Detail: err.Error(),
 			Next: "change or delete the silence"}
 	case errors.Is(err, engine.ErrMutesFull):
-		return nil, &call.Problem{Status: http.StatusConflict, Title: "cannot mute the alert",
+		return nil, &problem.Problem{Status: http.StatusConflict, Title: "cannot mute the alert",
 			Detail: fmt.Sprintf("the limit of %d mutes has been reached", engine.MaxMutes), Next: "unmute other alerts"}
 	case err != nil:
-		return nil, &call.Problem{Status: http.StatusServiceUnavailable,
-			Title: "the alert coordinator could not apply the action", Detail: call.Clip(err.Error()),
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable,
+			Title: "the alert coordinator could not apply the action", Detail: problem.Clip(err.Error()),
 			Next: "try again in a moment", Cause: err}
 	}
 	return incident(c, id)
@@ -244,7 +246,7 @@ func CountSevere(c *call.Call, group, topic string) (firing, unrouted int) {
 	for i := range v.Alerts {
 		a := &v.Alerts[i]
 		if a.State != engine.Firing || a.Severity() == rules.Warning ||
-			group != "" && a.Labels[call.GroupLabel] != group || topic != "" && a.Labels[call.TopicLabel] != topic {
+			group != "" && a.Labels[teams.GroupLabel] != group || topic != "" && a.Labels[teams.TopicLabel] != topic {
 			continue
 		}
 		firing++

@@ -20,7 +20,12 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 const (
@@ -51,12 +56,12 @@ func Alerting(c *call.Call, _ *call.None) (*api.Alerting, error) {
 		out.Rules = append(out.Rules, api.SavedRule{Rule: rule, Revision: revisionOf(&o)})
 	}
 	for _, o := range state.List(policy.KindReceiver) {
-		r := call.SpecOf[policy.StoredReceiver](&o)
+		r := sources.SpecOf[policy.StoredReceiver](&o)
 		out.Receivers = append(out.Receivers,
 			api.SavedReceiver{Receiver: r.Receiver, Host: r.Host, HasSecret: len(r.Secret) > 0, Revision: revisionOf(&o)})
 	}
 	for _, o := range state.List(policy.KindSilence) {
-		saved := api.SavedSilence{Silence: call.SpecOf[policy.Silence](&o), Revision: revisionOf(&o)}
+		saved := api.SavedSilence{Silence: sources.SpecOf[policy.Silence](&o), Revision: revisionOf(&o)}
 		if i := slices.IndexFunc(p.Silences, func(s *policy.Schedule) bool { return s.Name == o.Name }); i >= 0 {
 			_, _, saved.Active = p.Silences[i].Period(time.Now())
 		}
@@ -67,7 +72,7 @@ func Alerting(c *call.Call, _ *call.None) (*api.Alerting, error) {
 
 func ChangeAlerting(c *call.Call, _ *call.None, b *api.ChangeAlerting) (*api.AlertingChanged, error) {
 	if user := c.User; user != nil && !user.Super && len(b.Receivers)+len(b.DeleteReceivers) > 0 {
-		return nil, &call.Problem{Status: http.StatusForbidden, Title: "only super users can change receivers",
+		return nil, &problem.Problem{Status: http.StatusForbidden, Title: "only super users can change receivers",
 			Detail: "user " + user.Name, Next: "ask a super user to make the change"}
 	}
 	before := c.Registry.Current()
@@ -78,12 +83,12 @@ func ChangeAlerting(c *call.Call, _ *call.None, b *api.ChangeAlerting) (*api.Ale
 	if err != nil {
 		return nil, err
 	}
-	after, err := call.TryEdits(before, call.ShareOf(c.User), &registry.Change{Edits: edits})
+	after, err := teams.TryEdits(before, teams.ShareOf(c.User), &registry.Change{Edits: edits})
 	if err == nil {
 		err = policy.CheckLimits(before, after)
 	}
 	if err != nil {
-		return nil, call.RejectedEdits(err)
+		return nil, sources.RejectedEdits(err)
 	}
 	if err := checkDefaultReceivers(after, b.DeleteReceivers); err != nil {
 		return nil, err
@@ -125,7 +130,7 @@ func editAction(before, after *registry.State, e *registry.Edit) string {
 }
 
 func invalidObject(kind, name string, err error) error {
-	return &call.Problem{Status: http.StatusBadRequest, Title: fmt.Sprintf("invalid %s %q", kind, call.Clip(name)),
+	return &problem.Problem{Status: http.StatusBadRequest, Title: fmt.Sprintf("invalid %s %q", kind, problem.Clip(name)),
 		Detail: err.Error(), Next: "correct it and try again; nothing was saved", Cause: err}
 }
 
@@ -173,7 +178,7 @@ func alertingEdits(c *call.Call, state *registry.State, b *api.ChangeAlerting) (
 				}
 			}
 			if !ok {
-				return nil, call.NotFound("no such "+list.kind, name)
+				return nil, problem.NotFound("no such "+list.kind, name)
 			}
 			edits = append(edits, registry.Edit{Kind: list.kind, Name: name})
 		}
@@ -185,7 +190,7 @@ func alertingEdits(c *call.Call, state *registry.State, b *api.ChangeAlerting) (
 // keys.
 func mayCount(c *call.Call, r *policy.Rule) error {
 	if t := c.Team; t != nil {
-		if err := t.CheckRule(r, call.AnyRight); err != nil {
+		if err := t.CheckRule(r, sources.AnyRight); err != nil {
 			return err
 		}
 	}
@@ -198,14 +203,14 @@ func mayCount(c *call.Call, r *policy.Rule) error {
 		}
 	}
 	if r.KeyPrefix != "" { // its counts would reveal a masked key, character by character
-		if err := call.RequireKeys(c.Ctx, r.Topic, r.OtherTopic); err != nil {
+		if err := masked.RequireKeys(c.Ctx, r.Topic, r.OtherTopic); err != nil {
 			return err
 		}
 	}
 	err := cmp.Or(c.MayReadNamed(r.Topic), c.MayReadNamed(r.OtherTopic))
 	if err == nil && r.FollowsIDs() { // its counts would confirm a masked value
 		const what = "a rule on business IDs"
-		err = cmp.Or(call.RequireUnmasked(c.Ctx, r.Topic, what), call.RequireUnmasked(c.Ctx, r.OtherTopic, what))
+		err = cmp.Or(masked.RequireUnmasked(c.Ctx, r.Topic, what), masked.RequireUnmasked(c.Ctx, r.OtherTopic, what))
 	}
 	return err
 }
@@ -222,7 +227,7 @@ func sealReceiver(c *call.Call, state *registry.State, r *api.SaveReceiver) (*po
 		return nil, errors.New("name: alerts.receivers in the configuration file already has a receiver of this name")
 	}
 	old, _ := state.Get(policy.KindReceiver, name)
-	stored := call.SpecOf[policy.StoredReceiver](&old)
+	stored := sources.SpecOf[policy.StoredReceiver](&old)
 	stored.Receiver = r.Receiver
 	if len(r.URL) > maxCredentialBytes || r.Secret != nil && len(*r.Secret) > maxCredentialBytes {
 		return nil, fmt.Errorf("url: the URL and the secret must each have at most %d bytes", maxCredentialBytes)
@@ -259,15 +264,15 @@ func TestReceiver(c *call.Call, in *receiverPath, _ *api.None) (*api.None, error
 	if c.TestReceiver == nil {
 		return nil, errAlertsDisabled
 	}
-	ctx, cancel := context.WithTimeout(c.Ctx, call.RequestTimeout)
+	ctx, cancel := context.WithTimeout(c.Ctx, api.RequestTimeout)
 	defer cancel()
 	err := c.TestReceiver(ctx, name, c.Actor())
 	c.LogAction("test receiver", err, "name", name)
 	switch {
 	case errors.Is(err, policy.ErrNoReceiver):
-		return nil, call.NotFound("no such receiver", name)
+		return nil, problem.NotFound("no such receiver", name)
 	case err != nil:
-		return nil, &call.Problem{Status: http.StatusBadGateway, Title: "the test notification was not delivered",
+		return nil, &problem.Problem{Status: http.StatusBadGateway, Title: "the test notification was not delivered",
 			Detail: err.Error(), Next: "check the receiver's URL and secret, and that this node can reach it"}
 	}
 	return &api.None{}, nil
@@ -277,19 +282,19 @@ func TestReceiver(c *call.Call, in *receiverPath, _ *api.None) (*api.None, error
 func auditEdit(c *call.Call, change *api.AlertingChange, before, after *registry.State, err error) {
 	kind := strings.TrimPrefix(change.Kind, "alert ")
 	item := audit.Record{Action: kind + "." + change.Action, Resource: audit.Resource(kind, change.Name)}
-	if err == nil || call.ProblemOf(err).Status >= 500 {
+	if err == nil || problem.ProblemOf(err).Status >= 500 {
 		old, _ := before.Get(change.Kind, change.Name)
 		now, _ := after.Get(change.Kind, change.Name)
 		item.Changes = audit.Diff(audit.ValuesOf(old.Spec), audit.ValuesOf(now.Spec))
 	}
-	call.AuditItem(c, item)
+	audited.AuditItem(c.Request, item)
 }
 
 // checkDefaultReceivers returns an error if a change deletes a receiver that a team names.
 func checkDefaultReceivers(after *registry.State, deleted []string) error {
 	for name, t := range after.Teams() {
 		if t.Receiver != "" && slices.Contains(deleted, t.Receiver) {
-			return call.NothingSaved(fmt.Sprintf("%q is the default receiver of team %q", t.Receiver, name), "change the team first")
+			return problem.NothingSaved(fmt.Sprintf("%q is the default receiver of team %q", t.Receiver, name), "change the team first")
 		}
 	}
 	return nil

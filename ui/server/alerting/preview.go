@@ -15,6 +15,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 const previewHours = 24
@@ -34,10 +37,10 @@ func PreviewRule(c *call.Call, _ *call.None, b *api.PreviewRule) (*api.RulePrevi
 	if rule.Type != policy.TypeTrail {
 		return previewSamples(c, rule)
 	}
-	if rule.Topic == "" && !call.ReadsAll(c.Ctx) { // the search would withhold its counts
+	if rule.Topic == "" && !masked.ReadsAll(c.Ctx) { // the search would withhold its counts
 		return nil, invalidObject(policy.KindRule, rule.Name, errors.New("topic: is required for a preview, because you may not read all topics"))
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -51,8 +54,8 @@ func PreviewRule(c *call.Call, _ *call.None, b *api.PreviewRule) (*api.RulePrevi
 		out, err = previewCounts(ctx, c.Trail, rule, from, to)
 	}
 	if err != nil {
-		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
-			Detail: call.Clip(trail.ErrorText(err)), Next: "try again, or save the rule without a preview", Cause: err}
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
+			Detail: problem.Clip(trail.ErrorText(err)), Next: "try again, or save the rule without a preview", Cause: err}
 	}
 	if out.NoData != "" {
 		out.NoData = rules.Text.Text(c.Locale, "no-data."+out.NoData, nil)
@@ -74,7 +77,7 @@ func previewSamples(c *call.Call, rule *policy.Compiled) (*api.RulePreview, erro
 		r, err = c.ReplayRule(rule)
 	}
 	if err != nil {
-		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot preview the rule", Detail: call.Clip(err.Error()),
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot preview the rule", Detail: problem.Clip(err.Error()),
 			Next: "try again, or save the rule without a preview", Cause: err}
 	}
 	out := api.RulePreview{From: r.From.UnixMilli(), Values: r.Values, Unit: r.Unit, Threshold: r.Threshold,
@@ -105,8 +108,8 @@ func periodsOf(from time.Time, marked []bool) (periods []api.RulePeriod) {
 // those that it has no time for as unknown. The result's NoData is a code.
 func previewMisses(ctx context.Context, reader trail.Reader, r *policy.Compiled, group inspect.Group, from, to time.Time) (api.RulePreview,
 	error) {
-	if _, off := reader.(call.NoTrail); off { // its empty results would look like a gap
-		return api.RulePreview{}, call.ErrNoTrail
+	if _, off := reader.(notrail.NoTrail); off { // its empty results would look like a gap
+		return api.RulePreview{}, notrail.ErrNoTrail
 	}
 	minutes, noData := int(to.Sub(from)/time.Minute), ""
 	missed, totals := make([]uint64, minutes), make([]uint64, minutes)

@@ -11,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // warner returns a function that describes a likely mistake in a valid edit of state, or returns "".
@@ -30,13 +31,13 @@ func warner(c *call.Call, state *registry.State) func(*registry.Edit) string {
 		case len(e.Spec) == 0:
 			return ""
 		case e.Kind == policy.KindRule:
-			r := call.SpecOf[policy.Rule](edited)
+			r := sources.SpecOf[policy.Rule](edited)
 			return cmp.Or(unknownName(c, &r), unknownTeam(r.Team), mismatch(c, state, &r))
 		case e.Kind == policy.KindSilence:
-			return unknownTeam(call.SpecOf[policy.Silence](edited).Match.Teams...)
+			return unknownTeam(sources.SpecOf[policy.Silence](edited).Match.Teams...)
 		}
 		stored, _ := state.Get(e.Kind, e.Name)
-		old, r := call.SpecOf[policy.StoredReceiver](&stored), call.SpecOf[policy.StoredReceiver](edited)
+		old, r := sources.SpecOf[policy.StoredReceiver](&stored), sources.SpecOf[policy.StoredReceiver](edited)
 		if len(old.Secret) > 0 && len(r.Secret) == 0 && old.Host != r.Host {
 			return "its secret was removed, because the host changed"
 		}

@@ -9,28 +9,29 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/server/audited"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
-
-const NotConnected = "this console is not connected to a broker"
 
 func (c *Call) ReadOnlyReason() string {
 	if c.Cluster == nil && c.Operator == nil {
-		return NotConnected
+		return sources.NotConnected
 	}
 	return c.NoChanges
 }
 
 // RequireOperator returns o, or an error if it is nil.
-func RequireOperator(o Operator) (Operator, error) {
+func RequireOperator(o sources.Operator) (sources.Operator, error) {
 	if o == nil {
-		return nil, &Problem{Status: http.StatusServiceUnavailable, Title: "the broker is unavailable",
-			Detail: NotConnected, Next: "use the console of a broker node"}
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "the broker is unavailable",
+			Detail: sources.NotConnected, Next: "use the console of a broker node"}
 	}
 	return o, nil
 }
 
 // BrokerGroups returns the names of the broker groups known to this node.
-func BrokerGroups(b Broker) (names []string) {
+func BrokerGroups(b sources.Broker) (names []string) {
 	for _, g := range b.InspectNode().Groups {
 		names = append(names, g.Name)
 	}
@@ -40,15 +41,15 @@ func BrokerGroups(b Broker) (names []string) {
 // LogAction logs an action with its user and outcome. args holds additional key-value pairs for the log, in which long
 // strings are truncated. They also become details of the request's audit record, so they must not contain secrets.
 func (c *Call) LogAction(act string, err error, args ...any) {
-	AuditOf(c.Request).AddDetails(args...)
-	args = append([]any{"id", RequestIDOf(c.Request), "act", act, "by", c.Actor()}, args...)
+	audited.AuditOf(c.Request).AddDetails(args...)
+	args = append([]any{"id", audited.RequestIDOf(c.Request), "act", act, "by", c.Actor()}, args...)
 	for i, v := range args {
 		if text, ok := v.(string); ok {
-			args[i] = Clip(text)
+			args[i] = problem.Clip(text)
 		}
 	}
 	if err != nil {
-		c.Log.Warn("console: action failed", append(args, "err", Clip(err.Error()))...)
+		c.Log.Warn("console: action failed", append(args, "err", problem.Clip(err.Error()))...)
 		return
 	}
 	c.Log.Info("console: action performed", args...)
@@ -60,7 +61,7 @@ func (c *Call) Actor() string {
 	if p := c.User; p != nil {
 		return p.Name
 	}
-	return "console, " + AddrOf(c.Request).String()
+	return "console, " + sources.AddrOf(c.Request).String()
 }
 
 // ResponseCode returns the RocketMQ code with which the broker rejected a request, or 0 if err is
@@ -76,7 +77,7 @@ func ResponseCode(err error) int {
 // Required returns an error if a field is empty or too long.
 func Required(name, value string) error {
 	if value == "" || len(value) > MaxTextBytes {
-		return BadParam(name, value, fmt.Sprintf("1 to %d bytes, got %d", MaxTextBytes, len(value)))
+		return problem.BadParam(name, value, fmt.Sprintf("1 to %d bytes, got %d", MaxTextBytes, len(value)))
 	}
 	return nil
 }
@@ -84,7 +85,7 @@ func Required(name, value string) error {
 // CheckCount returns an error if a list is empty or has more than limit entries.
 func CheckCount(name string, n, limit int) error {
 	if n < 1 || n > limit {
-		return BadParam(name, Itoa(n), fmt.Sprintf("1 to %d entries per request", limit))
+		return problem.BadParam(name, Itoa(n), fmt.Sprintf("1 to %d entries per request", limit))
 	}
 	return nil
 }
@@ -93,7 +94,7 @@ func CheckCount(name string, n, limit int) error {
 func (c *Call) FindGroup(name string) (inspect.Group, error) {
 	g, ok := c.Broker.InspectGroup(name)
 	if !ok {
-		return g, NotFound("no such consumer group", name)
+		return g, problem.NotFound("no such consumer group", name)
 	}
 	return g, nil
 }

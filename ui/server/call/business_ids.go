@@ -10,6 +10,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/server/audited"
+	"github.com/contrailmq/contrail/ui/server/masked"
 )
 
 // A business ID is part of a body. The trail's scope therefore hides it from users without the right to read the body, its value comes
@@ -18,7 +20,7 @@ import (
 // HideUnreadableIDs narrows the trail's scope to the business IDs of the topics that the user may read. It must follow
 // RestrictToTeam and ApplyMasking.
 func (c *Call) HideUnreadableIDs() {
-	readable, limited := c.Ctx.Value(ReadableKey{}).(func(string) bool)
+	readable, limited := c.Ctx.Value(masked.ReadableKey{}).(func(string) bool)
 	if !limited {
 		return
 	}
@@ -46,18 +48,18 @@ func (c *Call) AuditIDList(topic, field string) {
 
 // auditIDs adds a record beside the request's own. It has none of the request's parameters, because one of them may be the value.
 func (c *Call) auditIDs(action, topic, field string) {
-	a := AuditOf(c.Request)
-	if a.log == nil {
+	a := audited.AuditOf(c.Request)
+	if a.Log == nil {
 		return
 	}
-	record := a.origin()
+	record := a.Origin()
 	record.Kind, record.Action, record.Outcome, record.Resource = audit.KindRead, action, audit.OK, audit.Resource("topic", topic)
 	record.Detail("request", c.Request.Method+" "+c.Echo.Path())
 	if field == "" {
 		field = trail.AnyField
 	}
 	record.Detail("businessId", field)
-	a.add(record)
+	a.Add(record)
 }
 
 // ErrIDExpired reports that the value of a business ID cannot be shown, because the log no longer has the message.

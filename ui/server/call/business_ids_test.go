@@ -10,10 +10,12 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // shortLog is a broker whose only queue has lost the message at offset 0. As in a real log, a read starts at the oldest message.
-type shortLog struct{ Broker }
+type shortLog struct{ sources.Broker }
 
 func (shortLog) InspectTopic(string) (inspect.Topic, bool) { return inspect.Topic{}, true }
 
@@ -26,7 +28,7 @@ func (shortLog) Read(_, topic string, _ int32, _ int64, _ int) ([]message.View, 
 func (shortLog) MessagesAt(context.Context, int64) [][]byte { return nil }
 
 type hashingTrail struct {
-	NoTrail
+	notrail.NoTrail
 	hasher *trail.IDHasher
 }
 
@@ -34,7 +36,7 @@ func (t hashingTrail) IDHasher() *trail.IDHasher { return t.hasher }
 
 func TestValuesOfExpiredMessagesAreReportedAsMissing(t *testing.T) {
 	hasher, _ := trail.NewIDHasher(trail.NewIDKey())
-	c := &Call{Options: Options{Broker: shortLog{}}, Shared: &Shared{}, Trail: hashingTrail{hasher: hasher}, Request: httptest.NewRequest("GET", "/", nil)}
+	c := &Call{Options: sources.Options{Broker: shortLog{}}, Shared: &Shared{}, Trail: hashingTrail{hasher: hasher}, Request: httptest.NewRequest("GET", "/", nil)}
 	var rows []trail.Message
 	for offset, value := range []string{"A-1", "A-2"} {
 		rows = append(rows, trail.Message{Broker: "a", Topic: "orders", QueueOffset: int64(offset),
@@ -53,7 +55,7 @@ func TestValuesOfExpiredMessagesAreReportedAsMissing(t *testing.T) {
 	if got := c.NewLabeler(PageLabelTime).Label(ctx, "orders", &deleted); got == nil || got.Missing != businessid.Expired {
 		t.Errorf("a message from before the topic was created again has the label %+v, want it to have expired", got)
 	}
-	c.Trail = NoTrail{}
+	c.Trail = notrail.NoTrail{}
 	if got := c.NewLabeler(PageLabelTime).Label(ctx, "orders", &rows[1]); got != nil {
 		t.Errorf("got the label %+v with the index off, want none", got)
 	}

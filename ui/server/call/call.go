@@ -13,28 +13,41 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/server/cached"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // A Call is one request for an operation. Its Options hold the sources as the user may see them: restricted for a
 // team user, and masked. Its Ctx does the same for trail queries.
 type Call struct {
-	Options
+	sources.Options
 	*Shared
-	Store      *MessageStore
+	Store      *fromlog.MessageStore
 	Trail      trail.Reader // set by OpenTrail
 	TrailScope trail.Scope
 	Ctx        context.Context
 	Request    *http.Request
 	Echo       echo.Context
-	User       *User           // nil if the request needs no sign-in
-	Team       *TeamScope      // nil unless the user is a team user
-	Rules      *registry.State // as of the start of the request, before its restriction and masking were applied
+	User       *sources.User    // nil if the request needs no sign-in
+	Team       *teams.TeamScope // nil unless the user is a team user
+	Rules      *registry.State  // as of the start of the request, before its restriction and masking were applied
 	Locale     catalog.Locale
 	job        job
 	cleanup    []func()
 	idAudit    idAudit
 
 	outOfMemory atomic.Bool // set by withinMemory
+}
+
+// RestrictToTeam restricts the call's sources, its trail queries and message contents to a team user's rights.
+func (c *Call) RestrictToTeam() {
+	c.Team = teams.Restrict(&c.Options, c.User, sources.AddrOf(c.Request))
+	c.Ctx = context.WithValue(c.Team.In(c.Ctx), masked.ReadableKey{}, c.Team.MayRead)
+	c.TrailScope.Names = c.Team.Restriction
 }
 
 // OpenTrail sets c.Trail, once RestrictToTeam and ApplyMasking have narrowed its scope. A handler cannot open it with another.
@@ -45,7 +58,7 @@ func (c *Call) OpenTrail() {
 
 // TrailOff reports whether the node keeps no trail.
 func (c *Call) TrailOff() bool {
-	_, off := c.Trail.(NoTrail)
+	_, off := c.Trail.(notrail.NoTrail)
 	return off
 }
 
@@ -79,34 +92,23 @@ func BasePathOf(r *http.Request) string {
 
 // Limits that apply to every request.
 const (
-	RequestTimeout = 20 * time.Second // for ordinary requests
-	StreamTimeout  = 2 * time.Minute  // for streamed searches and exports
-	WriteTimeout   = 30 * time.Second // for a client to read a response, or the next part of a stream
-	MaxQueryBytes  = 44 << 10         // fits a long key in which every byte is percent-encoded
-	MaxPathBytes   = 40 << 10
-	MaxLoggedBytes = 256 // user-supplied text in one log field or error
+	StreamTimeout = 2 * time.Minute  // for streamed searches and exports
+	WriteTimeout  = 30 * time.Second // for a client to read a response, or the next part of a stream
+	MaxQueryBytes = 44 << 10         // fits a long key in which every byte is percent-encoded
+	MaxPathBytes  = 40 << 10
 )
-
-// RequestIDKey is the context key of the request's ID.
-type RequestIDKey struct{}
-
-// RequestIDOf returns the ID under which a request is logged and audited.
-func RequestIDOf(r *http.Request) string {
-	id, _ := r.Context().Value(RequestIDKey{}).(string)
-	return id
-}
 
 // Shared is the state that all calls share.
 type Shared struct {
 	Sampler   *live
-	Events    *EventCaches
+	Events    *cached.EventCaches
 	Responses SharedResponses
-	Masks     maskingCache
-	Polled    consumerCache
+	Masks     masked.Cache
+	Polled    cached.Consumers
 	Schemas   *bodies.Schemas
-	Tasks     *TaskGroup
+	Tasks     *cached.TaskGroup
 
-	TopicRates, GroupRates Meter
+	TopicRates, GroupRates cached.Meter
 
 	Requests, LiveStreams, Queries, HeavyQueries, LongJobs, BodySearches, Waits *slots
 }

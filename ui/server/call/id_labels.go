@@ -11,6 +11,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/masked"
 )
 
 // The time that a page and an export may spend on reading IDs from the log.
@@ -38,7 +40,7 @@ func (c *Call) NewLabeler(limit time.Duration) *Labeler {
 // order, or the user may not see it. m must have its keys, and its location as for IDReader.Value.
 func (l *Labeler) Label(ctx context.Context, topic string, m *trail.Message) *trail.BusinessID {
 	// A message whose keys are masked only seems to have none.
-	if len(m.Keys) > 0 || l.hasher == nil || !CanRead(ctx, topic) || MaskOf(ctx).HidesKeys(topic) || l.ruleOf(topic).IsOff() {
+	if len(m.Keys) > 0 || l.hasher == nil || !masked.CanRead(ctx, topic) || masked.MaskOf(ctx).HidesKeys(topic) || l.ruleOf(topic).IsOff() {
 		return nil
 	}
 	if l.left <= 0 {
@@ -59,7 +61,7 @@ func (l *Labeler) Label(ctx context.Context, topic string, m *trail.Message) *tr
 
 // isCopyOf reports whether a stored message is m, which was sent to a topic.
 func isCopyOf(v message.View, topic string, m *trail.Message) bool {
-	return string(bodies.OriginTopic(v)) == topic && (m.ID == "" || hasID(v, m.ID) || v.QueueOffset() == m.QueueOffset)
+	return string(bodies.OriginTopic(v)) == topic && (m.ID == "" || fromlog.HasID(v, m.ID) || v.QueueOffset() == m.QueueOffset)
 }
 
 // best returns the ID that is most likely to identify a message's order. A field that the topic names is better than one of a user or

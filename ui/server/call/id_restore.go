@@ -9,6 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/server/masked"
 )
 
 // RestoreIDs completes the IDs of messages for a search in the field that the user has named. The trail omits an ID that equals a key
@@ -22,7 +23,7 @@ func (c *Call) RestoreIDs(ctx context.Context, messages []trail.Message, value, 
 	for i := range messages {
 		m := &messages[i]
 		topic := cmp.Or(m.SentTo(), m.UserTopic())
-		if !slices.Contains(m.Keys, value) || !CanRead(ctx, topic) {
+		if !slices.Contains(m.Keys, value) || !masked.CanRead(ctx, topic) {
 			continue
 		}
 		stored, err := l.read(ctx, m)

@@ -16,7 +16,11 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/masking"
+	"github.com/contrailmq/contrail/ui/server/audited"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // ByField names the field in which a key is searched.
@@ -31,7 +35,7 @@ func (c *Call) SearchesIDs(value, field string) (bool, error) {
 	case value == "" || idmatch.MeansKeys(field):
 		return false, nil
 	case field != "" && field != trail.AnyField && !c.IndexesIDs():
-		return false, &Problem{Status: http.StatusConflict, Title: "business IDs are not indexed",
+		return false, &problem.Problem{Status: http.StatusConflict, Title: "business IDs are not indexed",
 			Detail: "the trail or trail.businessIds is off on this node", Next: "leave out the field, or scan the bodies with contrail message grep"}
 	}
 	return c.IndexesIDs(), nil
@@ -45,22 +49,22 @@ func (c *Call) Unindexed(ctx context.Context, from, to int64, topics ...string) 
 		return nil
 	}
 	only := ""
-	if len(topics) == 1 && IsUserTopic(topics[0]) {
+	if len(topics) == 1 && masked.IsUserTopic(topics[0]) {
 		only = topics[0]
 	}
 	ranges, err := c.Trail.Unindexed(ctx, only, from, to)
 	if err != nil {
 		ranges = []trail.UnindexedRange{{Topic: only, Reason: businessid.Unscanned, FromMicros: from, ToMicros: to}}
 	}
-	rules := MaskOf(ctx)
+	rules := masked.MaskOf(ctx)
 	for _, topic := range slices.Sorted(maps.Keys(rules)) {
 		if r := rules[topic]; r.Body || len(r.Fields)+len(r.Properties) > 0 {
 			ranges = append(ranges, trail.UnindexedRange{Topic: topic, Reason: businessid.Hidden, FromMicros: from, ToMicros: to})
 		}
 	}
-	everyTopic := !slices.ContainsFunc(topics, IsUserTopic)
+	everyTopic := !slices.ContainsFunc(topics, masked.IsUserTopic)
 	ranges = slices.DeleteFunc(ranges, func(r trail.UnindexedRange) bool {
-		return r.Topic != "" && !(CanRead(ctx, r.Topic) && (everyTopic || slices.Contains(topics, r.Topic)))
+		return r.Topic != "" && !(masked.CanRead(ctx, r.Topic) && (everyTopic || slices.Contains(topics, r.Topic)))
 	})
 	idmatch.Sort(ranges)
 	var kept []trail.UnindexedRange
@@ -76,7 +80,7 @@ func (c *Call) Unindexed(ctx context.Context, from, to int64, topics ...string) 
 func WithOnlyNamed(ctx context.Context, ranges []trail.UnindexedRange, topics []inspect.Topic, from, to int64) []trail.UnindexedRange {
 	for i := range topics {
 		t := &topics[i]
-		if rule := manage.IDRule(t); !rule.IsOff() && !rule.HasDefaults() && !t.System && CanRead(ctx, t.Name) {
+		if rule := manage.IDRule(t); !rule.IsOff() && !rule.HasDefaults() && !t.System && masked.CanRead(ctx, t.Name) {
 			ranges = append(ranges, trail.UnindexedRange{Topic: t.Name, Reason: idmatch.OnlyNamed, FromMicros: from, ToMicros: to})
 		}
 	}
@@ -101,7 +105,7 @@ func QualifyUnindexed(ranges []trail.UnindexedRange, answer *trail.Answer, reaso
 
 // DescribeUnindexed returns the English sentences about ranges, for an error.
 func DescribeUnindexed(value string, fromMicros int64, ranges []trail.UnindexedRange) string {
-	lines := idmatch.Describe(catalog.Locale{}, idmatch.Search{Value: Clip(value), FromMicros: fromMicros}, ranges)
+	lines := idmatch.Describe(catalog.Locale{}, idmatch.Search{Value: problem.Clip(value), FromMicros: fromMicros}, ranges)
 	for i, line := range lines {
 		if strings.HasPrefix(line, "contrail ") && i < len(lines)-1 {
 			lines[i] += ";"
@@ -116,8 +120,8 @@ func AmbiguousProblem(err error) error {
 	if !ok {
 		return err
 	}
-	return &Problem{Status: http.StatusBadRequest, Title: "the value is ambiguous", Detail: Clip(err.Error()),
-		Next: fmt.Sprintf("name the field, for example with --field %s", Clip(ambiguous.Fields[0]))}
+	return &problem.Problem{Status: http.StatusBadRequest, Title: "the value is ambiguous", Detail: problem.Clip(err.Error()),
+		Next: fmt.Sprintf("name the field, for example with --field %s", problem.Clip(ambiguous.Fields[0]))}
 }
 
 // maxResolved limits the stored copies that ResolveID reads.
@@ -138,7 +142,7 @@ func (r *Resolution) Hint() string {
 	if len(r.OtherFields) == 0 {
 		return ""
 	}
-	return idmatch.Section.Text(catalog.Locale{}, "only-keys", catalog.Values("fields", Clip(strings.Join(r.OtherFields, ", ")), "field", Clip(r.OtherFields[0])))
+	return idmatch.Section.Text(catalog.Locale{}, "only-keys", catalog.Values("fields", problem.Clip(strings.Join(r.OtherFields, ", ")), "field", problem.Clip(r.OtherFields[0])))
 }
 
 // ResolveID finds the copies that q selects by a business ID, for a list that is not read from the trail. Unlike an action, a filter
@@ -150,12 +154,12 @@ func (c *Call) ResolveID(ctx context.Context, q trail.Query, field string) (Reso
 	var found []trail.Message
 	tooMany := false
 	hasher := c.Trail.IDHasher()
-	q.Field, q.Limit, q.Buckets = trail.AnyField, MaxLimit, -1
+	q.Field, q.Limit, q.Buckets = trail.AnyField, api.MaxLimit, -1
 	for !tooMany {
-		m, err := VisibleTrail{Reader: c.Trail}.Search(trail.ForLookup(ctx), q)
+		m, err := masked.VisibleTrail{Reader: c.Trail}.Search(trail.ForLookup(ctx), q)
 		if err != nil || m.Answer == trail.Failed {
-			return Resolution{}, &Problem{Status: http.StatusServiceUnavailable, Title: "cannot search the business IDs",
-				Detail: Clip(cmp.Or(m.Reason, CauseText(err))), Next: "try again, or search only the keys with field=(key)", Cause: err}
+			return Resolution{}, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot search the business IDs",
+				Detail: problem.Clip(cmp.Or(m.Reason, problem.CauseText(err))), Next: "try again, or search only the keys with field=(key)", Cause: err}
 		}
 		if field == "" && slices.ContainsFunc(m.Messages, func(m trail.Message) bool { return m.MatchedField == "" }) {
 			return Resolution{IsKey: true}, nil
@@ -167,13 +171,13 @@ func (c *Call) ResolveID(ctx context.Context, q trail.Query, field string) (Reso
 		tooMany = len(found) >= maxResolved
 	}
 	c.AuditIDSearch(q.Topic, field)
-	AuditRecord(c).Detail("key", masking.Mask) // an export records its parameters
+	audited.AuditRecord(c.Request).Detail("key", masking.Mask) // an export records its parameters
 	if tooMany && field != "" {
-		return Resolution{}, &Problem{Status: http.StatusUnprocessableEntity, Title: "too many messages have this business ID",
+		return Resolution{}, &problem.Problem{Status: http.StatusUnprocessableEntity, Title: "too many messages have this business ID",
 			Detail: fmt.Sprintf("the limit is %d", maxResolved), Next: "choose a shorter time range"}
 	}
 	if _, err := c.RestoreIDs(ctx, found, q.Key, field); err != nil {
-		return Resolution{}, BrokerFailed("cannot read the messages that have the value as their key", err)
+		return Resolution{}, problem.BrokerFailed("cannot read the messages that have the value as their key", err)
 	}
 	fields, err := idmatch.Choose(q.Key, field, idmatch.Matches(found, q.Key, field, hasher))
 	if ambiguous, ok := errors.AsType[*idmatch.AmbiguousError](err); ok {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/manage"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // Limits on parameters.
@@ -12,7 +14,6 @@ const (
 	DefaultRange  = time.Hour // used if from is not set
 	maxRange      = 400 * 24 * time.Hour
 	defaultLimit  = 100
-	MaxLimit      = 1000
 	MaxRatePoints = 1500 // points per series
 )
 
@@ -76,7 +77,7 @@ type (
 )
 
 // MaxResults clamps a value that is out of range rather than rejecting it.
-func (l *Limited) MaxResults() int { return int(min(max(l.Limit.Or(defaultLimit), 1), MaxLimit)) }
+func (l *Limited) MaxResults() int { return int(min(max(l.Limit.Or(defaultLimit), 1), api.MaxLimit)) }
 
 func (r *TimeRange) Resolve() error {
 	r.ToMicros = r.To.Or(time.Now().UnixMicro())
@@ -85,15 +86,15 @@ func (r *TimeRange) Resolve() error {
 	case r.FromMicros >= r.ToMicros:
 		return ReversedRange(r.FromMicros, r.ToMicros)
 	case r.ToMicros-r.FromMicros > maxRange.Microseconds():
-		return BadParam("from", FormatInt(r.FromMicros), fmt.Sprintf("a range of at most %d days", int(maxRange.Hours()/24)))
+		return problem.BadParam("from", FormatInt(r.FromMicros), fmt.Sprintf("a range of at most %d days", int(maxRange.Hours()/24)))
 	}
 	return nil
 }
 
 // ReversedRange is the error for a range, in microseconds, that does not end after its start.
-func ReversedRange(from, to int64) *Problem {
+func ReversedRange(from, to int64) *problem.Problem {
 	text := func(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339Nano) }
-	return BadParam("from", text(from), "a time before the end of the range ("+text(to)+")")
+	return problem.BadParam("from", text(from), "a time before the end of the range ("+text(to)+")")
 }
 
 // Limits of one batch of topics and consumer groups.

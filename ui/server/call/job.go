@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // A job is a request that may outlast its operation's usual time limit. It lives only as long as its request, so no node
@@ -135,14 +137,14 @@ func (c *Call) runJob(work func() error) error {
 	case fileStarted():
 		return err
 	case c.Tasks.Ctx.Err() != nil:
-		return &Problem{Status: http.StatusServiceUnavailable, Title: "the job was interrupted", Detail: "the node is stopping",
+		return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "the job was interrupted", Detail: "the node is stopping",
 			Next: "try again, or use another node"}
-	case errors.Is(cause, ErrSignedOut):
-		return &Problem{Status: http.StatusUnauthorized, Title: "the job was interrupted", Detail: cause.Error(), Next: "sign in again"}
+	case errors.Is(cause, sources.ErrSignedOut):
+		return &problem.Problem{Status: http.StatusUnauthorized, Title: "the job was interrupted", Detail: cause.Error(), Next: "sign in again"}
 	case errors.Is(cause, context.Canceled):
-		return &Problem{Status: statusCanceled, Title: "the job was canceled", Detail: "the client closed the request", Next: "try again"}
+		return &problem.Problem{Status: statusCanceled, Title: "the job was canceled", Detail: "the client closed the request", Next: "try again"}
 	case cause != nil && err != nil:
-		return &Problem{Status: http.StatusServiceUnavailable, Title: "the job timed out",
+		return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "the job timed out",
 			Detail: fmt.Sprintf("the limit is %v", JobTimeout), Next: "choose a shorter period", Cause: err}
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // RespondToJob responds with the JSON that work returns. If the client asks for a job, the response is a stream of
@@ -61,7 +62,7 @@ func (c *Call) suggestJob(err error) error {
 	if ctx := c.job.attempt; !errors.Is(err, context.DeadlineExceeded) && (ctx == nil || ctx.Err() != context.DeadlineExceeded) {
 		return err
 	}
-	p := *ProblemOf(err)
+	p := *problem.ProblemOf(err)
 	p.Next += "; to run it as a job with more time, send the header Accept: " + MediaLines
 	return &p
 }

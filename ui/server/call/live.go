@@ -8,6 +8,9 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/cached"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // Limits of live streams.
@@ -19,11 +22,11 @@ const (
 // live samples the broker once a second and broadcasts each tick. A slow subscriber misses ticks
 // and never blocks the others.
 type live struct {
-	broker  Broker
+	broker  sources.Broker
 	flow    func() inspect.Flow
 	backlog func() int64
 	trail   trail.Reader
-	Series  series
+	Series  cached.Series
 	lag     int64 // read once per point unless someone watches; owned by the sampler
 	lagAge  int   // samples since lag was computed
 
@@ -34,7 +37,7 @@ type live struct {
 	}
 }
 
-func NewLive(b Broker, flow func() inspect.Flow, backlog func() int64, t trail.Reader) *live {
+func NewLive(b sources.Broker, flow func() inspect.Flow, backlog func() int64, t trail.Reader) *live {
 	l := &live{broker: b, flow: flow, backlog: backlog, trail: t}
 	l.mu.listeners = map[chan *api.Tick]bool{}
 	return l
@@ -57,10 +60,10 @@ func (l *live) Run(ctx context.Context) {
 func (l *live) sample(nowMillis int64) {
 	n := l.broker.InspectNode()
 	l.lagAge++
-	if l.lagAge >= pointSamples || l.watched() {
+	if l.lagAge >= cached.PointSamples || l.watched() {
 		l.lag, l.lagAge = l.backlog(), 0
 	}
-	p, ok := l.Series.add(counters{nowMillis, l.flow(), l.lag})
+	p, ok := l.Series.Add(cached.Counters{AtMillis: nowMillis, Flow: l.flow(), Lag: l.lag})
 	if !ok {
 		return
 	}
@@ -119,7 +122,7 @@ func (c *Call) Live(_ *None, out *Stream[api.Tick]) error {
 		select {
 		case tick := <-ticks:
 			if c.Team != nil {
-				tick = &api.Tick{Point: api.Point{At: tick.Point.At}, Trail: TrailStatus(c.Ctx, tick.Trail), Stopped: tick.Stopped}
+				tick = &api.Tick{Point: api.Point{At: tick.Point.At}, Trail: teams.TrailStatus(c.Ctx, tick.Trail), Stopped: tick.Stopped}
 			}
 			if err := out.Send(tick); err != nil {
 				return err

@@ -9,6 +9,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // LocaleOf returns the locale that a request selects with api.LanguageHeader, api.ZoneHeader and api.TodayHeader.
@@ -17,19 +18,19 @@ import (
 func LocaleOf(h http.Header) (catalog.Locale, error) {
 	l, err := catalog.ParseLanguage(h.Get(api.LanguageHeader))
 	if err != nil {
-		return l, BadParam(api.LanguageHeader, h.Get(api.LanguageHeader), "en or zh")
+		return l, problem.BadParam(api.LanguageHeader, h.Get(api.LanguageHeader), "en or zh")
 	}
 	if offset := h.Get(api.ZoneHeader); offset != "" {
 		t, err := time.Parse("Z07:00", offset)
 		if err != nil {
-			return l, BadParam(api.ZoneHeader, offset, "an offset from UTC, such as +08:00")
+			return l, problem.BadParam(api.ZoneHeader, offset, "an offset from UTC, such as +08:00")
 		}
 		_, seconds := t.Zone()
 		l.Zone = time.FixedZone(offset, seconds)
 	}
 	if l.Today = h.Get(api.TodayHeader); l.Today != "" {
 		if _, err := time.Parse(time.DateOnly, l.Today); err != nil {
-			return l, BadParam(api.TodayHeader, l.Today, "a date, such as 2027-01-03")
+			return l, problem.BadParam(api.TodayHeader, l.Today, "a date, such as 2027-01-03")
 		}
 	}
 	return l, nil

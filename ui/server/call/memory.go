@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 const (
@@ -37,7 +39,7 @@ func (c *Call) ExplainStop(err error) error {
 	if !c.outOfMemory.Load() || err == nil && c.Request.Method != http.MethodGet {
 		return err
 	}
-	return &Problem{Status: http.StatusServiceUnavailable, Title: "the query needs more memory than the node has",
+	return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "the query needs more memory than the node has",
 		Detail: fmt.Sprintf("the heap exceeded its limit of %d MiB", c.Heap.Limit()>>20),
 		Next:   "choose a shorter period, or raise memoryBytes", Cause: err}
 }

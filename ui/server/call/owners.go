@@ -6,6 +6,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // ByTeam is the team filter of a list.
@@ -19,7 +20,7 @@ func Owner(state *registry.State, kind, name string) string {
 	if group, ok := message.OwnerOf(name); ok && kind == api.KindTopic {
 		return state.Owner(registry.KindGroup, group)
 	}
-	return state.Owner(RegistryKinds[kind], name)
+	return state.Owner(sources.RegistryKinds[kind], name)
 }
 
 // Selects reports whether no team is given, or the team owns one of the named topics or consumer groups.

@@ -6,6 +6,9 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // MayRead returns an error unless the user may read the topic's messages.
@@ -15,10 +18,10 @@ func (c *Call) MayRead(topic []byte) error {
 		return nil
 	}
 	if t := c.Team; t != nil {
-		return t.Require(RightRead, api.KindTopic, string(topic))
+		return t.Require(sources.RightRead, api.KindTopic, string(topic))
 	}
-	if err := c.People.MayRead(user.Name, topic, AddrOf(c.Request)); err != nil {
-		return MayNotRead(Clip(err.Error()))
+	if err := c.People.MayRead(user.Name, topic, sources.AddrOf(c.Request)); err != nil {
+		return MayNotRead(problem.Clip(err.Error()))
 	}
 	return nil
 }
@@ -30,17 +33,17 @@ func (c *Call) MaySend(topic string) error {
 		return nil
 	}
 	if t := c.Team; t != nil {
-		return t.Require(RightSend, api.KindTopic, topic)
+		return t.Require(sources.RightSend, api.KindTopic, topic)
 	}
-	if err := c.People.MaySend(user.Name, []byte(topic), AddrOf(c.Request)); err != nil {
-		return &Problem{Status: http.StatusForbidden, Title: "you may not send to this topic",
-			Detail: Clip(err.Error()), Next: "ask for the Pub permission on the topic (contrail user allow)"}
+	if err := c.People.MaySend(user.Name, []byte(topic), sources.AddrOf(c.Request)); err != nil {
+		return &problem.Problem{Status: http.StatusForbidden, Title: "you may not send to this topic",
+			Detail: problem.Clip(err.Error()), Next: "ask for the Pub permission on the topic (contrail user allow)"}
 	}
 	return nil
 }
 
 func MayNotRead(detail string) error {
-	return &Problem{Status: http.StatusForbidden, Title: "you may not read messages of this topic", Detail: detail,
+	return &problem.Problem{Status: http.StatusForbidden, Title: "you may not read messages of this topic", Detail: detail,
 		Next: "ask for the Sub or Get permission on the topic (contrail user allow)"}
 }
 
@@ -64,20 +67,20 @@ func (c *Call) MaySearch(topic string) error {
 // A ChangeCheck decides whether a user may make one kind of change to a named topic or consumer group.
 type ChangeCheck struct {
 	// Cluster checks a user with cluster-wide access. It fails only if a policy denies the change.
-	Cluster func(users People, user, name string, from netip.Addr) error
+	Cluster func(users sources.People, user, name string, from netip.Addr) error
 	// Team checks that a team user has a right on the topic or group.
-	Team func(t *TeamScope, name string) error
+	Team func(t *teams.TeamScope, name string) error
 }
 
-func needs(rights Rights, kind string) func(*TeamScope, string) error {
-	return func(t *TeamScope, name string) error { return t.Require(rights, kind, name) }
+func needs(rights sources.Rights, kind string) func(*teams.TeamScope, string) error {
+	return func(t *teams.TeamScope, name string) error { return t.Require(rights, kind, name) }
 }
 
 var (
-	ChangeTopic    = ChangeCheck{People.MayChangeTopic, needs(RightUpdate, api.KindTopic)}
-	ChangeGroup    = ChangeCheck{People.MayChangeGroup, needs(RightUpdate, api.KindGroup)}
-	ChangeMessages = ChangeCheck{People.MayChangeMessages, needs(RightSend|RightUpdate, api.KindTopic)}
-	ChangeOffsets  = ChangeCheck{People.MayChangeTopic, (*TeamScope).mayMoveOffsets}
+	ChangeTopic    = ChangeCheck{sources.People.MayChangeTopic, needs(sources.RightUpdate, api.KindTopic)}
+	ChangeGroup    = ChangeCheck{sources.People.MayChangeGroup, needs(sources.RightUpdate, api.KindGroup)}
+	ChangeMessages = ChangeCheck{sources.People.MayChangeMessages, needs(sources.RightSend|sources.RightUpdate, api.KindTopic)}
+	ChangeOffsets  = ChangeCheck{sources.People.MayChangeTopic, (*teams.TeamScope).MayMoveOffsets}
 
 	ChangeOf = map[string]ChangeCheck{api.KindTopic: ChangeTopic, api.KindGroup: ChangeGroup}
 )
@@ -91,8 +94,8 @@ func (c *Call) MayChange(check ChangeCheck, name string) error {
 	if t := c.Team; t != nil {
 		return check.Team(t, name)
 	}
-	if err := check.Cluster(c.People, user.Name, name, AddrOf(c.Request)); err != nil {
-		return &Problem{Status: http.StatusForbidden, Title: "a policy denies this change", Detail: Clip(err.Error()),
+	if err := check.Cluster(c.People, user.Name, name, sources.AddrOf(c.Request)); err != nil {
+		return &problem.Problem{Status: http.StatusForbidden, Title: "a policy denies this change", Detail: problem.Clip(err.Error()),
 			Next: "ask a super user to revoke that policy (contrail user revoke)"}
 	}
 	return nil

@@ -3,14 +3,38 @@ package call
 import (
 	"compress/gzip"
 	"encoding/json"
+	"log/slog"
 	"net/http"
 	"strings"
 
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/broker/base/fill"
+	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
+
+// ReportProblem logs a request's error, and converts it to the problem that is sent to the client.
+func ReportProblem(log *slog.Logger, r *http.Request, err error) *api.Problem {
+	p := problem.ProblemOf(err)
+	audited.AuditOf(r).Problem = p
+	level := log.Debug
+	if p.Status >= 500 {
+		level = log.Warn
+	}
+	level("console: request failed", "id", audited.RequestIDOf(r), "path", problem.Clip(r.URL.Path), "status", p.Status,
+		"err", problem.Clip(err.Error()), "cause", problem.CauseText(p.Cause))
+	fields := parse.FieldErrors(err)
+	for i := range fields {
+		fields[i].Detail = problem.HideTokens(fields[i].Detail)
+	}
+	return &api.Problem{Type: "about:blank", Title: p.Title, Status: p.Status, Detail: p.Detail, Next: p.Next,
+		ID: audited.RequestIDOf(r), Fields: fields, Choice: p.Choice}
+}
 
 // minGzipBytes is the size from which a response is compressed.
 const minGzipBytes = 4 << 10
@@ -18,7 +42,7 @@ const minGzipBytes = 4 << 10
 // Encode returns v as JSON. Nil slices become empty lists, as the OpenAPI document requires. Keys and tags that the user
 // may not read are removed, and text is rendered in the requested locale, unless that is English and v already has it.
 func (c *Call) Encode(v any, hasEnglish bool) ([]byte, error) {
-	redact := redactor(c.Ctx)
+	redact := masked.Redactor(c.Ctx)
 	return json.Marshal(fill.Copy(v, func(part any) {
 		if redact != nil {
 			redact(part)

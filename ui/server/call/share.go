@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 const (
@@ -89,7 +90,7 @@ func (c *Call) Share(compute func() ([]byte, error)) ([]byte, error) {
 	key := responseKey{url: c.Request.URL.RequestURI(), rules: c.Rules.Version,
 		locale: h.Get(api.LanguageHeader) + " " + h.Get(api.ZoneHeader) + " " + h.Get(api.TodayHeader)}
 	if u := c.User; u != nil && (!u.Super || u.Restricted) { // policies can depend on the address
-		key.rights = fmt.Sprintf("%#v %v", *u, AddrOf(c.Request))
+		key.rights = fmt.Sprintf("%#v %v", *u, sources.AddrOf(c.Request))
 	}
 	r, found := c.Responses.join(key, time.Duration(seconds)*time.Second)
 	if found {

@@ -10,6 +10,10 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // Limits on what runs at the same time on one node.
@@ -41,8 +45,8 @@ func NewSlots(what string, limit int) *slots {
 
 // Take takes a slot for a user, which may be nil. If none is free, it returns an error and a channel that is closed
 // when another attempt is worthwhile.
-func (s *slots) Take(user *User) (release func(), retry <-chan struct{}, err error) {
-	share := ShareOf(user)
+func (s *slots) Take(user *sources.User) (release func(), retry <-chan struct{}, err error) {
+	share := teams.ShareOf(user)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.Used >= s.limit || share != "" && !registry.HasShare(s.Held[share], s.Used, s.limit) {
@@ -50,7 +54,7 @@ func (s *slots) Take(user *User) (release func(), retry <-chan struct{}, err err
 		if s.Used < s.limit {
 			detail = fmt.Sprintf("team %q has %d, which is its present share of the limit of %d", share, s.Held[share], s.limit)
 		}
-		return nil, s.freed, &Problem{Status: http.StatusServiceUnavailable, Title: "too many " + s.what, Detail: detail,
+		return nil, s.freed, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "too many " + s.what, Detail: detail,
 			Next: "try again in a moment"}
 	}
 	s.Used++
@@ -69,7 +73,7 @@ func (s *slots) Take(user *User) (release func(), retry <-chan struct{}, err err
 }
 
 // await takes a slot for a user, blocking until one is free or ctx is done.
-func (s *slots) await(ctx context.Context, user *User) (release func(), err error) {
+func (s *slots) await(ctx context.Context, user *sources.User) (release func(), err error) {
 	for err == nil {
 		release, retry, full := s.Take(user)
 		if full == nil {
@@ -108,8 +112,8 @@ func (c *Call) Acquire(timeout time.Duration) (context.Context, error) {
 // Round runs one of the queries of a request that polls. It waits for a slot, and holds it only for the query.
 func (c *Call) Round(query func(context.Context)) error {
 	defer c.endAfter(len(c.cleanup))
-	c.AllowWriting(RequestTimeout)
-	ctx := trail.Pin(c.withTimeout(RequestTimeout)) // each round sees the newest rows
+	c.AllowWriting(api.RequestTimeout)
+	ctx := trail.Pin(c.withTimeout(api.RequestTimeout)) // each round sees the newest rows
 	release, err := c.Queries.await(ctx, c.User)
 	if err != nil {
 		return err

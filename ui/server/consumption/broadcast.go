@@ -9,7 +9,9 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // offsetsTimeout is how long a broadcasting consumer may take to report its offsets.
@@ -46,7 +48,7 @@ func (p *BroadcastProgress) Obstacle(at *verdict.Location) (text string) {
 	}
 	for _, b := range p.consumers {
 		if why := b.whyUnfinished(at); why != "" {
-			text = max(text, fmt.Sprintf("the consumer %s %s", call.Clip(b.ClientID), why)) // max makes the choice deterministic
+			text = max(text, fmt.Sprintf("the consumer %s %s", problem.Clip(b.ClientID), why)) // max makes the choice deterministic
 		}
 	}
 	return text
@@ -85,7 +87,7 @@ func (p *BroadcastProgress) ask() {
 		}
 	}
 	var adding sync.Mutex
-	forEachConsumer(members, call.PollConcurrency, func(m *inspect.Member) {
+	forEachConsumer(members, cached.PollConcurrency, func(m *inspect.Member) {
 		if b, canReport := p.askOne(m); canReport {
 			adding.Lock()
 			defer adding.Unlock()

@@ -11,6 +11,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/groups"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // Limits of a group check. It covers the last checkSpan, and waits up to checkTimeout for consumers
@@ -60,7 +62,7 @@ func CheckGroup(c *call.Call, in *call.GroupPath, _ *api.None) (*groups.Report, 
 
 func runCheck(c *call.Call, g inspect.Group, results map[string]groups.SelfReport,
 	skipReason string) (r groups.Report, err error) {
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return r, err
 	}
@@ -209,7 +211,7 @@ func findReport(c *call.Call, in *reportPath) (*groups.Report, []groups.Report, 
 			return &all[i], all, nil
 		}
 	}
-	return nil, nil, call.NotFound("no such report on this node", in.ID)
+	return nil, nil, problem.NotFound("no such report on this node", in.ID)
 }
 
 func DeleteGroupCheck(c *call.Call, in *reportPath, _ *api.None) (*api.None, error) {
@@ -219,8 +221,8 @@ func DeleteGroupCheck(c *call.Call, in *reportPath, _ *api.None) (*api.None, err
 	}
 	err = c.Reports.Delete(r.Group, r.ID)
 	c.LogAction("delete report", err, "group", r.Group, "report", r.ID)
-	if errors.Is(err, call.ErrNoReport) {
-		return nil, &call.Problem{Status: http.StatusNotFound, Title: "no such report", Detail: r.ID,
+	if errors.Is(err, sources.ErrNoReport) {
+		return nil, &problem.Problem{Status: http.StatusNotFound, Title: "no such report", Detail: r.ID,
 			Next: "it may have been deleted just now"}
 	}
 	if err != nil {

@@ -10,7 +10,9 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/groups"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // pollConsumers starts a background poll of the consumers whose cached results are missing or old. It does nothing if
@@ -25,7 +27,7 @@ func pollConsumers(c *call.Call, g *inspect.Group) {
 	}
 	c.Tasks.Start(func(ctx context.Context) {
 		defer c.Polled.FinishPoll(g.Name)
-		forEachConsumer(members, call.PollConcurrency, func(m *inspect.Member) {
+		forEachConsumer(members, cached.PollConcurrency, func(m *inspect.Member) {
 			if ctx.Err() == nil {
 				c.Polled.Put(g.Name, m.ClientID, queryConsumer(c, g.Name, m, false))
 			}
@@ -60,7 +62,7 @@ func queryConsumer(c *call.Call, group string, m *inspect.Member, stacks bool) g
 		r, err = ParseRunningInfo(response)
 	}
 	if err != nil {
-		out.Failed = call.Clip(err.Error())
+		out.Failed = problem.Clip(err.Error())
 		return out
 	}
 	for i := range r.Queues {
@@ -71,7 +73,7 @@ func queryConsumer(c *call.Call, group string, m *inspect.Member, stacks bool) g
 	if stacks {
 		out.SetStacks(r.Stacks, group)
 	}
-	if call.ReportsTimes(m) {
+	if cached.ReportsTimes(m) {
 		addProcessingTimes(&out, &r)
 	}
 	return out

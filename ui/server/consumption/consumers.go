@@ -14,6 +14,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // Limits on client responses.
@@ -29,7 +31,7 @@ func VerifyMessage(c *call.Call, in *call.MessagePath, b *api.VerifyMessage) (*a
 	id := string(in.ID)
 	err := errors.Join(call.Required("consumerGroup", b.Group), call.Required("clientId", b.Client), call.Required("topic", b.Topic))
 	if brokers := call.BrokerGroups(c.Broker); err == nil && !slices.Contains(brokers, b.Broker) {
-		err = call.BadParam("broker", b.Broker, call.OneOf(brokers...))
+		err = problem.BadParam("broker", b.Broker, problem.OneOf(brokers...))
 	}
 	if err == nil {
 		err = mayVerify(c, id, b)
@@ -40,7 +42,7 @@ func VerifyMessage(c *call.Call, in *call.MessagePath, b *api.VerifyMessage) (*a
 	response, err := c.Operator.As(c.Actor()).ConsumeDirectly(id, b)
 	c.LogAction("verify message", err, "message", id, "group", b.Group, "client", b.Client)
 	if err != nil {
-		return nil, call.ChangeProblem(err)
+		return nil, problem.ChangeProblem(err)
 	}
 	out, err := ParseConsumeResult(response)
 	if err != nil {
@@ -88,7 +90,7 @@ func ParseConsumeResult(response []byte) (api.Verified, error) {
 	if err := decodeClientJSON(response, &r); err != nil {
 		return api.Verified{}, err
 	}
-	out := api.Verified{Result: call.Clip(strings.Trim(string(r.Result), `"`)), Remark: r.Remark, Order: r.Order,
+	out := api.Verified{Result: problem.Clip(strings.Trim(string(r.Result), `"`)), Remark: r.Remark, Order: r.Order,
 		AutoCommit: r.AutoCommit, Millis: r.Millis}
 	if n, err := strconv.Atoi(out.Result); err == nil && n >= 0 && n < len(consumeResults) {
 		out.Result = consumeResults[n]
@@ -139,10 +141,10 @@ func ClientRunning(c *call.Call, _ *call.None, b *api.AskRunning) (*api.Running,
 	response, err := askRunningInfo(c, c.Ctx, b)
 	c.LogAction("ask client", err, "group", b.Group, "client", b.Client, "stacks", b.Stacks)
 	if err != nil {
-		return nil, call.ChangeProblem(err)
+		return nil, problem.ChangeProblem(err)
 	}
 	if len(response) == 0 {
-		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "the client has no statistics yet",
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "the client has no statistics yet",
 			Detail: "its response is empty; Go client 2.1.2 does this shortly after it starts consuming a topic",
 			Next:   "try again in ten seconds"}
 	}
@@ -151,8 +153,8 @@ func ClientRunning(c *call.Call, _ *call.None, b *api.AskRunning) (*api.Running,
 		return nil, err
 	}
 	if t != nil {
-		out.Queues = call.Only(out.Queues, func(q *api.RunningQueue) bool { return t.SeesTopic(q.Topic) })
-		out.Topics = call.Only(out.Topics, func(one *api.RunningTopic) bool { return t.SeesTopic(one.Topic) })
+		out.Queues = teams.Only(out.Queues, func(q *api.RunningQueue) bool { return t.SeesTopic(q.Topic) })
+		out.Topics = teams.Only(out.Topics, func(one *api.RunningTopic) bool { return t.SeesTopic(one.Topic) })
 	}
 	if languageOf(c, b.Group, b.Client) == "GO" {
 		clearProcessingTimes(&out)
@@ -192,9 +194,9 @@ func decodeClientJSON(response []byte, into any) error {
 }
 
 func badClientResponse(err error) error {
-	if p, ok := errors.AsType[*call.Problem](err); ok {
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
 		return p
 	}
-	return &call.Problem{Status: http.StatusBadGateway, Title: "cannot parse the client's response",
-		Detail: call.Clip(err.Error()), Next: "try another client", Cause: err}
+	return &problem.Problem{Status: http.StatusBadGateway, Title: "cannot parse the client's response",
+		Detail: problem.Clip(err.Error()), Next: "try another client", Cause: err}
 }

@@ -9,7 +9,9 @@ import (
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // Controls serves the controls that are in effect. A team user gets those of its own groups and topics, and its own quota.
@@ -37,7 +39,7 @@ func Controls(c *call.Call, in *call.ByTeam) (*api.Controls, error) {
 			out.Groups = append(out.Groups, g)
 		}
 	}
-	out.Quotas = call.Only(c.Controls.Quotas(), func(q *inspect.QuotaState) bool { return in.Selects(state, api.KindTopic, q.Topic) })
+	out.Quotas = teams.Only(c.Controls.Quotas(), func(q *inspect.QuotaState) bool { return in.Selects(state, api.KindTopic, q.Topic) })
 	return &out, nil
 }
 
@@ -48,6 +50,6 @@ func editor(c *call.Call) *manage.Editor {
 
 // auditControl records the change of a rate limit, quota or expectation. Either side may be a nil pointer.
 func auditControl(c *call.Call, before, after any) {
-	call.AuditRecord(c).Changes = slices.DeleteFunc(audit.Diff(audit.ValuesOf(before), audit.ValuesOf(after)),
+	audited.AuditRecord(c.Request).Changes = slices.DeleteFunc(audit.Diff(audit.ValuesOf(before), audit.ValuesOf(after)),
 		func(c audit.Change) bool { return c.Name == "by" || c.Name == "sinceAt" }) // the record has both
 }

@@ -14,7 +14,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 const maxDeadline = 365 * 24 * time.Hour
@@ -49,7 +52,7 @@ func SetDeadline(c *call.Call, in *call.GroupPath, b *api.SetDeadline) (*api.Exp
 	word := strings.ToLower(strings.TrimSpace(b.Deadline))
 	if word != findings.Idle && word != findings.Learned {
 		if wait, err = parse.Duration(b.Deadline); err != nil || wait < findings.MinDeadline || wait > maxDeadline {
-			return nil, call.BadParam("deadline", b.Deadline, fmt.Sprintf("a duration from %v to %dd such as 90s or 2h, or idle, or learned",
+			return nil, problem.BadParam("deadline", b.Deadline, fmt.Sprintf("a duration from %v to %dd such as 90s or 2h, or idle, or learned",
 				findings.MinDeadline, maxDeadline/(24*time.Hour)))
 		}
 	}
@@ -72,16 +75,16 @@ func MarkNormal(c *call.Call, in *findingPath, b *api.MarkNormal) (*api.Expectat
 		return f.ID == id && (b.DetectedMicros == 0 || f.DetectedMicros == b.DetectedMicros)
 	})
 	if i < 0 {
-		return nil, call.NotFound("no such problem", id)
+		return nil, problem.NotFound("no such problem", id)
 	}
 	f := &all[i]
-	kind, name := call.GroupOrTopic(f.Subject())
+	kind, name := teams.GroupOrTopic(f.Subject())
 	if f.Level <= 0 || name == "" {
-		return nil, &call.Problem{Status: http.StatusConflict, Title: "this problem cannot be marked as normal",
+		return nil, &problem.Problem{Status: http.StatusConflict, Title: "this problem cannot be marked as normal",
 			Detail: fmt.Sprintf("%s has the code %s and no level to compare later problems with", id, f.Code),
 			Next:   "remove its cause, or mute its alert"}
 	}
-	call.AuditRecord(c).Resource = audit.Resource(kind, name)
+	audited.AuditRecord(c.Request).Resource = audit.Resource(kind, name)
 	if err := c.MayChange(call.ChangeOf[kind], name); err != nil {
 		return nil, err
 	}
@@ -108,9 +111,9 @@ func forgetNormal(c *call.Call, kind, name string, b *api.ForgetNormal) (*api.Ex
 		switch level, marked := e.Normal[b.Kind]; {
 		case !marked:
 			kinds := cmp.Or(strings.Join(slices.Sorted(maps.Keys(e.Normal)), ", "), "none")
-			return call.BadParam("kind", b.Kind, "a kind of problem that is marked as normal here: "+kinds)
+			return problem.BadParam("kind", b.Kind, "a kind of problem that is marked as normal here: "+kinds)
 		case b.KeepLevel < 0 || b.KeepLevel > level:
-			return call.BadParam("keepLevel", fmt.Sprint(b.KeepLevel), fmt.Sprintf("0 to %v, the marked level", level))
+			return problem.BadParam("keepLevel", fmt.Sprint(b.KeepLevel), fmt.Sprintf("0 to %v, the marked level", level))
 		}
 		e.Normal[b.Kind] = b.KeepLevel
 		if b.KeepLevel == 0 {
@@ -130,7 +133,7 @@ func editExpectation(c *call.Call, kind, name string, dryRun bool,
 		_, exists = c.Broker.InspectTopic(name)
 	}
 	if !exists {
-		return nil, call.NotFound("no such "+call.KindNames[kind], name)
+		return nil, problem.NotFound("no such "+teams.KindNames[kind], name)
 	}
 	var before, after findings.Expectation
 	done, err := manage.Edit(editor(c), manage.ExpectationKinds[kind], name, dryRun,

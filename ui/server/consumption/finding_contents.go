@@ -16,6 +16,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 	"github.com/contrailmq/contrail/ui/masking"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // This file adds keys, tags and properties to findings. It reads the log for each request, so the reader's rights and the
@@ -65,7 +68,7 @@ func (s *sampler) linkMessage(f *findings.Finding) {
 	if err != nil || len(read) != 1 || read[0].QueueOffset() != offset {
 		return
 	}
-	page := "/messages/" + call.OffsetID(read[0])
+	page := "/messages/" + fromlog.OffsetID(read[0])
 	if f.Next.Code == findings.OpenMessage {
 		f.Next.Page = page
 	}
@@ -73,8 +76,8 @@ func (s *sampler) linkMessage(f *findings.Finding) {
 		return
 	}
 	f.Evidence[i].Page = page
-	if key := message.ShardingKey(read[0].Properties()); len(key) > 0 && call.CanRead(s.c.Ctx, f.Values["topic"]) {
-		f.Values[findings.Content] = call.Clip(string(key))
+	if key := message.ShardingKey(read[0].Properties()); len(key) > 0 && masked.CanRead(s.c.Ctx, f.Values["topic"]) {
+		f.Values[findings.Content] = problem.Clip(string(key))
 		f.Evidence = slices.Insert(f.Evidence, i+1, findings.Statement{Code: "blocked-key", Page: page})
 	}
 }
@@ -101,9 +104,9 @@ func (s *sampler) recent(sinceMicros int64, names ...string) (all []sampled) {
 			n := max(1, maxSampled/count)
 			read, _ := s.c.Broker.Read(q.Broker, name, q.ID, max(q.Min, q.Max-int64(n)), n) // an error only shrinks the sample
 			for _, v := range read {
-				m := call.FromLog(v, inspect.Node{})
+				m := fromlog.FromLog(v, inspect.Node{})
 				s.bytes += len(v)
-				if m.AppendedMicros >= sinceMicros && call.CanRead(s.c.Ctx, m.UserTopic()) {
+				if m.AppendedMicros >= sinceMicros && masked.CanRead(s.c.Ctx, m.UserTopic()) {
 					all = append(all, sampled{v, q.Broker})
 				}
 			}
@@ -126,7 +129,7 @@ func (s *sampler) compareFailures(f *findings.Finding) {
 	facts, properties := make([][]compare.Fact, 2), []map[int]map[string]string{{}, {}}
 	seen := map[string]bool{}
 	add := func(side int, v message.View) {
-		m := call.FromLog(v, inspect.Node{})
+		m := fromlog.FromLog(v, inspect.Node{})
 		if seen[m.ID] || side == 1 && !isWanted(&g, &m) {
 			return
 		}
@@ -148,7 +151,7 @@ func (s *sampler) compareFailures(f *findings.Finding) {
 		if err != nil || s.bytes >= 2*maxSampledBytes || len(facts[1]) >= maxSampled {
 			continue
 		}
-		if o, ok := s.c.Store.At(s.c.Ctx, call.UniqueKey(v.View), position); ok && call.CanRead(s.c.Ctx, string(o.Topic())) {
+		if o, ok := s.c.Store.At(s.c.Ctx, fromlog.UniqueKey(v.View), position); ok && masked.CanRead(s.c.Ctx, string(o.Topic())) {
 			n := max(3, maxSampled/len(facts[0]))
 			read, _ := s.c.Broker.Read(v.broker, string(o.Topic()), o.QueueID(), max(0, o.QueueOffset()-int64(n)), n)
 			for _, neighbor := range read {
@@ -161,7 +164,7 @@ func (s *sampler) compareFailures(f *findings.Finding) {
 	for _, x := range compare.Rank(facts[0], facts[1]).Findings {
 		if trait, content := traitOf(&x); trait != "" && 2*x.Chosen > x.ChosenOf {
 			f.Cause = findings.Cause{Code: "failing-trait", Confidence: findings.Suspected}
-			maps.Copy(f.Values, catalog.Values("trait", trait, findings.Content, call.Clip(content), "traitOf", x.ChosenOf,
+			maps.Copy(f.Values, catalog.Values("trait", trait, findings.Content, problem.Clip(content), "traitOf", x.ChosenOf,
 				"traitShare", float64(x.Chosen)/float64(x.ChosenOf), "traitOthers", float64(x.Others)/float64(x.OthersOf)))
 			return
 		}
@@ -204,7 +207,7 @@ func (s *sampler) nameIdentity(f *findings.Finding) {
 		}
 	}
 	if counts[commonest] > 1 {
-		maps.Copy(f.Values, catalog.Values(findings.Content, call.Clip(property+"="+commonest), "traitOf", counts[commonest]))
+		maps.Copy(f.Values, catalog.Values(findings.Content, problem.Clip(property+"="+commonest), "traitOf", counts[commonest]))
 		f.Evidence = slices.Insert(f.Evidence, 0, findings.Statement{Code: "reused-identity"})
 	}
 }

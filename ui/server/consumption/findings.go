@@ -12,7 +12,12 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/alerting"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 const maxFindings = 100
@@ -30,11 +35,11 @@ func Findings(c *call.Call, in *findingsQuery) (*api.Findings, error) {
 	out := FindingsOf(c, group, topic, now)
 	isMissing := slices.ContainsFunc(out.Active, func(f findings.Finding) bool { return f.Code == findings.TopicMissing })
 	if _, ok := c.Broker.InspectTopic(topic); topic != "" && !ok && !isMissing {
-		return nil, call.NotFound("no such topic", topic)
+		return nil, problem.NotFound("no such topic", topic)
 	}
 	g, known := c.Broker.InspectGroup(group)
 	if group != "" && !known && len(out.Active) == 0 { // a group whose consumers are all refused is never created
-		return nil, call.NotFound("no such consumer group", group)
+		return nil, problem.NotFound("no such consumer group", group)
 	}
 	match := func(f *findings.Finding) bool { // a problem of the cluster concerns every team
 		return concerns(f) && (in.Team == "" || len(f.Groups)+len(f.Topics) == 0 || ownerOf(state, f) == in.Team)
@@ -50,7 +55,7 @@ func Findings(c *call.Call, in *findingsQuery) (*api.Findings, error) {
 		out.Snapshot = snapshotOf(asFound(c.Broker.InspectGroups(), out.Active), false)
 	}
 	AddEnded(c, &out, in.FromMicros, in.ToMicros, match)
-	c.Reported.DescribeEnded(c.Ctx, out.Ended, func(topic string) bool { return call.CanRead(c.Ctx, topic) })
+	c.Reported.DescribeEnded(c.Ctx, out.Ended, func(topic string) bool { return masked.CanRead(c.Ctx, topic) })
 	findings.InEnglish(out.Ended)
 	out.Teams = map[string]string{}
 	for _, f := range slices.Concat(out.Active, out.Ended) {
@@ -58,7 +63,7 @@ func Findings(c *call.Call, in *findingsQuery) (*api.Findings, error) {
 			out.Teams[f.ID] = team
 		}
 	}
-	if kind, name := call.GroupOrTopic(group, topic); name != "" {
+	if kind, name := teams.GroupOrTopic(group, topic); name != "" {
 		out.Expectation = expectationOf(c, kind, name)
 	}
 	out.Unused = unusedTotal(FindingsReport(c), func(name string) bool {
@@ -70,11 +75,11 @@ func Findings(c *call.Call, in *findingsQuery) (*api.Findings, error) {
 
 // ownerOf returns the team that owns a finding's consumer group or topic, or "".
 func ownerOf(state *registry.State, f *findings.Finding) string {
-	kind, name := call.GroupOrTopic(f.Subject())
+	kind, name := teams.GroupOrTopic(f.Subject())
 	if name == "" {
 		return ""
 	}
-	return state.Owner(call.RegistryKinds[kind], name)
+	return state.Owner(sources.RegistryKinds[kind], name)
 }
 
 // asFound sets the backlog of each group that has a current finding to the finding's, which may be a few seconds older.
@@ -105,7 +110,7 @@ func AddEnded(c *call.Call, out *api.Findings, from, to int64, match func(*findi
 func FindingsReport(c *call.Call) *findings.Report {
 	if c.Findings != nil {
 		if r := c.Findings(); r != nil {
-			return r.WithoutFlowsOf(func(topic string, fields []string) bool { return call.HidesStep(c.Ctx, topic, fields) })
+			return r.WithoutFlowsOf(func(topic string, fields []string) bool { return masked.HidesStep(c.Ctx, topic, fields) })
 		}
 	}
 	return findings.NewAnalyzer().Report()
@@ -141,7 +146,7 @@ func FindingsWhere(c *call.Call, now time.Time, match func(*findings.Finding) bo
 	for i := range out.Active {
 		s.describe(&out.Active[i])
 	}
-	c.Reported.Describe(c.Ctx, out.Active, func(topic string) bool { return call.CanRead(c.Ctx, topic) })
+	c.Reported.Describe(c.Ctx, out.Active, func(topic string) bool { return masked.CanRead(c.Ctx, topic) })
 	findings.InEnglish(out.Active)
 	return out
 }
@@ -190,12 +195,12 @@ func Worst(groups []inspect.Group) []inspect.Group {
 		return cmp.Or(cmp.Compare(b.LagMessages, a.LagMessages), cmp.Compare(a.Name, b.Name))
 	}
 	slices.SortFunc(found, most)
-	if len(found) <= call.MaxWorst {
+	if len(found) <= cached.MaxWorst {
 		return found
 	}
-	slices.SortStableFunc(found[call.MaxWorst:],
+	slices.SortStableFunc(found[cached.MaxWorst:],
 		func(a, b inspect.Group) int { return cmp.Compare(a.OldestWaiting, b.OldestWaiting) })
-	found = found[:min(len(found), 2*call.MaxWorst)]
+	found = found[:min(len(found), 2*cached.MaxWorst)]
 	slices.SortFunc(found, most)
 	return found
 }

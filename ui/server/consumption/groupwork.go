@@ -13,6 +13,10 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // Resolution of a group's queue history. A range up to finerSpan is divided into workStepsFine steps, and a longer one
@@ -39,7 +43,7 @@ func GroupWork(c *call.Call, in *groupRange) (*api.GroupWork, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +80,7 @@ func WorkOf(c *call.Call, ctx context.Context, l *groups.Snapshot) api.GroupWork
 // GroupSnapshot collects the broker's and the trail's data about a group for a range in Unix µs.
 func GroupSnapshot(c *call.Call, ctx context.Context, g inspect.Group, from, to int64) *groups.Snapshot {
 	now := time.Now()
-	g.Queues = call.Redacted(ctx, g.Queues)
+	g.Queues = masked.Redacted(ctx, g.Queues)
 	l := &groups.Snapshot{Group: g, FromMicros: from, ToMicros: min(to, now.UnixMicro()), NowMicros: now.UnixMicro()}
 	steps := int64(workSteps)
 	if to-from <= finerSpan.Microseconds() {
@@ -84,14 +88,14 @@ func GroupSnapshot(c *call.Call, ctx context.Context, g inspect.Group, from, to 
 	}
 	steps = min(steps, max(minWorkSteps, maxWorkRows/max(1, int64(len(g.Queues)))))
 	l.StepMicros = max(minWorkStep.Microseconds(), (to-from+steps-1)/steps)
-	if r, ok := c.Broker.(call.Retention); ok && g.OldestWaiting > 0 {
+	if r, ok := c.Broker.(sources.Retention); ok && g.OldestWaiting > 0 {
 		l.DeletesAt = inspect.FirstDeletion(g.Name, g.Queues, r.DeletesAt)
 	}
-	l.Diagnosis = call.Redacted(ctx, diagnose(c, l, now))
+	l.Diagnosis = masked.Redacted(ctx, diagnose(c, l, now))
 	l.Priorities, l.PopMode = priorities(c, &g), popMode(c, &g)
 	l.Silent = emptyTopics(c, ctx, &g, now)
 	if c.TrailOff() {
-		l.NoTrail, l.TrailOff = call.NoTrailText, true
+		l.NoTrail, l.TrailOff = notrail.NoTrailText, true
 		return l
 	}
 	var err error
@@ -105,10 +109,10 @@ func GroupSnapshot(c *call.Call, ctx context.Context, g inspect.Group, from, to 
 		}
 	}
 	switch {
-	case errors.Is(err, call.ErrNoTrail):
-		l.NoTrail, l.TrailOff = call.NoTrailText, true
+	case errors.Is(err, notrail.ErrNoTrail):
+		l.NoTrail, l.TrailOff = notrail.NoTrailText, true
 	case err != nil:
-		l.NoTrail = call.Clip(trail.ErrorText(err))
+		l.NoTrail = problem.Clip(trail.ErrorText(err))
 	}
 	return l
 }
@@ -167,14 +171,14 @@ func queueTopics(g *inspect.Group) (topics []string) {
 // hotKey returns the most frequent key in the queue that a hot-queue finding names.
 func hotKey(c *call.Call, ctx context.Context, l *groups.Snapshot) groups.HotKey {
 	q, hot := l.HotQueue()
-	if !hot || c.TrailOff() || !call.CanRead(ctx, q.Topic) {
+	if !hot || c.TrailOff() || !masked.CanRead(ctx, q.Topic) {
 		return groups.HotKey{}
 	}
 	key, share, err := c.Trail.HottestKey(ctx, q, max(l.FromMicros, l.ToMicros-hotKeySpan.Microseconds()), l.ToMicros)
 	if err != nil {
 		return groups.HotKey{}
 	}
-	return groups.HotKey{Key: call.Clip(key), Share: share}
+	return groups.HotKey{Key: problem.Clip(key), Share: share}
 }
 
 // hotKeySpan is the period, at the end of the range, that is searched for the most frequent key.

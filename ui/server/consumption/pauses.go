@@ -8,7 +8,11 @@ import (
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // PauseGroup stops deliveries to a consumer group, one of its topics or one of its queues.
@@ -25,7 +29,7 @@ func PauseGroup(c *call.Call, in *call.GroupPath, b *api.PauseGroup) (*api.Pause
 	out := pausesChanged(c, done, func(q *inspect.GroupQueue) bool {
 		return p.Covers(q.Broker, q.Topic, inspect.OriginOf(g.Name, q.Topic), q.QueueID)
 	})
-	out.Replaced = call.Only(done.Before, func(old *inspect.Pause) bool { return old.Active(done.Now) && old.SameScope(p) })
+	out.Replaced = teams.Only(done.Before, func(old *inspect.Pause) bool { return old.Active(done.Now) && old.SameScope(p) })
 	out.DeletesAt = firstDeletion(c, &g, p, done.Now)
 	if !b.DryRun {
 		c.LogAction("pause group", nil, "group", g.Name, "reason", p.Reason)
@@ -37,7 +41,7 @@ func PauseGroup(c *call.Call, in *call.GroupPath, b *api.PauseGroup) (*api.Pause
 // firstDeletion returns when retention deletes the first message that a new pause holds back, or 0 if that is unknown or
 // after the pause.
 func firstDeletion(c *call.Call, g *inspect.Group, p *inspect.Pause, now int64) int64 {
-	retention, ok := c.Broker.(call.Retention)
+	retention, ok := c.Broker.(sources.Retention)
 	if !ok {
 		return 0
 	}
@@ -57,7 +61,7 @@ func firstDeletion(c *call.Call, g *inspect.Group, p *inspect.Pause, now int64) 
 // ResumeGroup ends a group's pauses within a scope.
 func ResumeGroup(c *call.Call, in *call.GroupPath, b *api.ResumeGroup) (*api.PausesChanged, error) {
 	if t := c.Team; t != nil && b.Topic != "" && !t.SeesTopic(b.Topic) {
-		return nil, call.NotFound("no such topic", b.Topic)
+		return nil, problem.NotFound("no such topic", b.Topic)
 	}
 	done, err := editor(c).Resume(in.Group, b)
 	if err != nil {
@@ -92,7 +96,7 @@ func pausesChanged(c *call.Call, done *manage.PauseChange, affected func(*inspec
 // visiblePauses removes the pauses of topics that the user may not see.
 func visiblePauses(c *call.Call, all inspect.Pauses) inspect.Pauses {
 	t := c.Team
-	return call.Only(all, func(p *inspect.Pause) bool { return t == nil || p.Topic == "" || t.SeesTopic(p.Topic) })
+	return teams.Only(all, func(p *inspect.Pause) bool { return t == nil || p.Topic == "" || t.SeesTopic(p.Topic) })
 }
 
 // auditPauses records the pauses that were in effect before and after a change.
@@ -109,5 +113,5 @@ func auditPauses(c *call.Call, done *manage.PauseChange) {
 		}
 		return v
 	}
-	call.AuditRecord(c).Changes = audit.Diff(values(done.Before), values(done.After))
+	audited.AuditRecord(c.Request).Changes = audit.Diff(values(done.Before), values(done.After))
 }

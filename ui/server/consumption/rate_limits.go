@@ -8,7 +8,9 @@ import (
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // SetRateLimit sets or removes a group's delivery rate limit.
@@ -39,7 +41,7 @@ func SetQuota(c *call.Call, _ *call.None, b *api.SetQuota) (*api.QuotaChanged, e
 	if b.User != "" {
 		resource, name = "user", b.User
 	}
-	call.AuditRecord(c).Resource = audit.Resource(resource, call.Clip(name))
+	audited.AuditRecord(c.Request).Resource = audit.Resource(resource, problem.Clip(name))
 	if b.Topic != "" {
 		if err := c.MayChange(call.ChangeTopic, b.Topic); err != nil {
 			return nil, cmp.Or(b.Check(), err)
@@ -60,12 +62,12 @@ func SetQuota(c *call.Call, _ *call.None, b *api.SetQuota) (*api.QuotaChanged, e
 // checkUser returns an error unless a quota can apply to a user.
 func checkUser(c *call.Call, name string) error {
 	if c.Access == nil {
-		return &call.Problem{Status: http.StatusConflict, Title: "senders are not identified",
+		return &problem.Problem{Status: http.StatusConflict, Title: "senders are not identified",
 			Detail: "a user's quota needs access control, and access.mode is off",
 			Next:   "set access.mode to observe or enforce, or set a quota on the topic"}
 	}
 	if !slices.ContainsFunc(c.Access.Access().Users, func(u api.AccessUser) bool { return u.Name == name }) {
-		return call.NotFound("no such user", name)
+		return problem.NotFound("no such user", name)
 	}
 	return nil
 }

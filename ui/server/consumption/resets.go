@@ -11,7 +11,9 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // Limits of an offset reset.
@@ -46,7 +48,7 @@ func PlanReset(c *call.Call, in *call.GroupPath, w *api.ResetWish) (*api.ResetPl
 		topics = call.TopicsOf(&g)
 	}
 	if t := c.Team; t != nil && w.Topic != "" && !t.SeesTopic(w.Topic) {
-		return nil, call.NotFound("no such topic", w.Topic)
+		return nil, problem.NotFound("no such topic", w.Topic)
 	}
 	out := api.ResetPlan{Online: g.Online}
 	queue := int32(-1)
@@ -56,11 +58,11 @@ func PlanReset(c *call.Call, in *call.GroupPath, w *api.ResetWish) (*api.ResetPl
 	for _, topic := range topics {
 		slots, err := c.Operator.PlanReset(w.Broker, g.Name, topic, queue, millis, offset)
 		if err != nil {
-			return nil, call.ChangeProblem(err)
+			return nil, problem.ChangeProblem(err)
 		}
 		if slices.ContainsFunc(slots, func(p api.ResetPlace) bool { return p.QueueID == inspect.AllLite }) {
-			return nil, &call.Problem{Status: http.StatusConflict, Title: "the console cannot reset lite topics",
-				Detail: "topic " + call.Clip(topic) + " is of type LITE",
+			return nil, &problem.Problem{Status: http.StatusConflict, Title: "the console cannot reset lite topics",
+				Detail: "topic " + problem.Clip(topic) + " is of type LITE",
 				Next:   fmt.Sprintf("run contrail group reset-offset %s --topic %s --to TIME with a user's secret", g.Name, topic)}
 		}
 		out.Queues = append(out.Queues,
@@ -73,7 +75,7 @@ func PlanReset(c *call.Call, in *call.GroupPath, w *api.ResetWish) (*api.ResetPl
 func planClone(c *call.Call, g *inspect.Group, w *api.ResetWish) (*api.ResetPlan, error) {
 	source, ok := c.Broker.InspectGroup(w.From)
 	if !ok || w.From == g.Name {
-		return nil, call.BadParam("from", w.From, "another existing consumer group")
+		return nil, problem.BadParam("from", w.From, "another existing consumer group")
 	}
 	out, topics := &api.ResetPlan{Online: g.Online}, call.TopicsOf(&source)
 	for _, q := range source.Queues {
@@ -81,11 +83,11 @@ func planClone(c *call.Call, g *inspect.Group, w *api.ResetWish) (*api.ResetPlan
 			continue
 		}
 		places, err := c.Operator.PlanReset(q.Broker, g.Name, q.Topic, q.QueueID, -1, min(max(q.Committed, q.Min), q.Max))
-		if call.ResponseCode(err) == call.ResponseGroupMissing { // a clone does not need the group in every broker group
+		if call.ResponseCode(err) == problem.ResponseGroupMissing { // a clone does not need the group in every broker group
 			places, err = []api.ResetPlace{{Broker: q.Broker, Topic: q.Topic, QueueID: q.QueueID, Committed: -1, To: q.Committed, Min: q.Min, Max: q.Max}}, nil
 		}
 		if err != nil {
-			return nil, call.ChangeProblem(err)
+			return nil, problem.ChangeProblem(err)
 		}
 		out.Queues = append(out.Queues, places...)
 	}
@@ -96,11 +98,11 @@ func planClone(c *call.Call, g *inspect.Group, w *api.ResetWish) (*api.ResetPlan
 // Resets.PlanReset.
 func resetTarget(w *api.ResetWish) (millis, offset int64, err error) {
 	if len(w.Topic) > call.MaxTextBytes || len(w.Broker) > call.MaxTextBytes {
-		return 0, 0, call.BadParam("topic, brokerGroup", w.Topic+", "+w.Broker,
+		return 0, 0, problem.BadParam("topic, brokerGroup", w.Topic+", "+w.Broker,
 			fmt.Sprintf("at most %d bytes each", call.MaxTextBytes))
 	}
 	if w.QueueID != nil && (*w.QueueID < 0 || w.Topic == "") {
-		return 0, 0, call.BadParam("queueId", strconv.Itoa(int(*w.QueueID)), "0 or greater, together with topic")
+		return 0, 0, problem.BadParam("queueId", strconv.Itoa(int(*w.QueueID)), "0 or greater, together with topic")
 	}
 	switch w.To {
 	case "earliest":
@@ -109,17 +111,17 @@ func resetTarget(w *api.ResetWish) (millis, offset int64, err error) {
 		return -1, -1, nil
 	case "time":
 		if w.Millis <= 0 {
-			return 0, 0, call.BadParam("storedMillis", strconv.FormatInt(w.Millis, 10), "a positive time in Unix ms")
+			return 0, 0, problem.BadParam("storedMillis", strconv.FormatInt(w.Millis, 10), "a positive time in Unix ms")
 		}
 		return w.Millis, -1, nil
 	case "offset":
 		if w.Offset < 0 || w.Topic == "" || w.Broker == "" || w.QueueID == nil {
-			return 0, 0, call.BadParam("offset", strconv.FormatInt(w.Offset, 10),
+			return 0, 0, problem.BadParam("offset", strconv.FormatInt(w.Offset, 10),
 				"0 or greater, together with topic, brokerGroup and queueId")
 		}
 		return -1, w.Offset, nil
 	}
-	return 0, 0, call.BadParam("to", w.To, "one of earliest, latest, time, offset, group")
+	return 0, 0, problem.BadParam("to", w.To, "one of earliest, latest, time, offset, group")
 }
 
 // ResetOffsets sets each queue to an explicit offset, so that exactly the previewed plan is applied.
@@ -146,7 +148,7 @@ func ResetOffsets(c *call.Call, in *call.GroupPath, b *api.ResetOffsets) (*api.R
 		if ctx.Err() != nil {
 			r.Outcome, r.Why = queueNotTried, fmt.Sprintf("the request timed out after %v", resetTimeout)
 		} else if r.Effect, err = c.Operator.As(c.Actor()).Reset(g.Name, q); err != nil {
-			r.Outcome, r.Why = queueUnknown, call.Clip(err.Error())
+			r.Outcome, r.Why = queueUnknown, problem.Clip(err.Error())
 			if call.ResponseCode(err) != 0 {
 				r.Outcome = queueRejected
 			}
@@ -165,11 +167,11 @@ func checkResetQueues(c *call.Call, queues []api.ResetTo) error {
 	for _, q := range queues {
 		switch {
 		case !slices.Contains(brokers, q.Broker):
-			return call.BadParam("brokerGroup", q.Broker, call.OneOf(brokers...))
+			return problem.BadParam("brokerGroup", q.Broker, problem.OneOf(brokers...))
 		case q.Topic == "" || len(q.Topic) > call.MaxTextBytes:
 			return call.Required("topic", q.Topic)
 		case q.QueueID < 0 || q.Offset < 0:
-			return call.BadParam("queueId, offset", fmt.Sprintf("%d, %d", q.QueueID, q.Offset), "0 or greater")
+			return problem.BadParam("queueId, offset", fmt.Sprintf("%d, %d", q.QueueID, q.Offset), "0 or greater")
 		}
 	}
 	return nil
@@ -187,14 +189,14 @@ func CloneOffsets(c *call.Call, in *call.GroupPath, b *api.CloneOffsets) (*api.C
 	}
 	source, ok := c.Broker.InspectGroup(b.From)
 	if !ok || b.From == g.Name {
-		return nil, call.BadParam("from", b.From, "another existing consumer group")
+		return nil, problem.BadParam("from", b.From, "another existing consumer group")
 	}
 	if t := c.Team; t != nil {
 		if b.Topic != "" && !t.SeesTopic(b.Topic) {
-			return nil, call.NotFound("no such topic", b.Topic)
+			return nil, problem.NotFound("no such topic", b.Topic)
 		}
 		if b.Topic == "" && !t.SeesAllTopicsOf(b.From) {
-			return nil, call.BadParam("topic", "", "a topic, because the source also reads topics that you may not see")
+			return nil, problem.BadParam("topic", "", "a topic, because the source also reads topics that you may not see")
 		}
 	}
 	for _, topic := range call.TopicsOf(&source) {
@@ -203,15 +205,15 @@ func CloneOffsets(c *call.Call, in *call.GroupPath, b *api.CloneOffsets) (*api.C
 		}
 	}
 	if g.Online && !b.Force {
-		return nil, &call.Problem{Status: http.StatusConflict, Title: "the group is online",
-			Detail: fmt.Sprintf("%s would continue at the copied offsets at once (online consumers: %d)", call.Clip(g.Name),
+		return nil, &problem.Problem{Status: http.StatusConflict, Title: "the group is online",
+			Detail: fmt.Sprintf("%s would continue at the copied offsets at once (online consumers: %d)", problem.Clip(g.Name),
 				len(g.ClientIDs())),
 			Next: "stop the consumers, or set force"}
 	}
 	done, err := c.Operator.As(c.Actor()).CloneOffsets(b.From, g.Name, b.Topic)
 	c.LogAction("clone offsets", err, "group", g.Name, "from", b.From, "topic", b.Topic)
 	auditClone(c, &g, &source, b.Topic, done)
-	return call.ChangedGroups(done, err)
+	return problem.ChangedGroups(done, err)
 }
 
 // committedOffsets returns a group's offsets in the queues for which keep returns true.
@@ -227,7 +229,7 @@ func committedOffsets(g *inspect.Group, keep func(*inspect.GroupQueue) bool) aud
 
 // auditReset records the offsets that a reset has moved, or may have moved. g is the group before the reset.
 func auditReset(c *call.Call, g *inspect.Group, outcomes []api.ResetOutcome) {
-	r, before := call.AuditRecord(c), committedOffsets(g, func(*inspect.GroupQueue) bool { return true })
+	r, before := audited.AuditRecord(c.Request), committedOffsets(g, func(*inspect.GroupQueue) bool { return true })
 	for _, o := range outcomes {
 		if o.Outcome == queueMoved || o.Outcome == queueUnknown {
 			change := audit.OffsetChange(o.Topic, o.Broker, o.QueueID, -1, o.Offset)
@@ -238,7 +240,7 @@ func auditReset(c *call.Call, g *inspect.Group, outcomes []api.ResetOutcome) {
 			r.Changes = append(r.Changes, change)
 		}
 		if o.Outcome != queueMoved {
-			call.AuditFailure(r, o.Outcome == queueUnknown, o.Why)
+			audited.AuditFailure(r, o.Outcome == queueUnknown, o.Why)
 		}
 	}
 }
@@ -251,5 +253,5 @@ func auditClone(c *call.Call, g, source *inspect.Group, topic string, brokerGrou
 	}
 	after := committedOffsets(source, copied)
 	before := committedOffsets(g, copied)
-	call.AuditRecord(c).Changes = slices.DeleteFunc(audit.Diff(before, after), func(c audit.Change) bool { return c.After == "" })
+	audited.AuditRecord(c.Request).Changes = slices.DeleteFunc(audit.Diff(before, after), func(c audit.Change) bool { return c.After == "" })
 }

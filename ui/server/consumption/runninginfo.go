@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // runningInfo is org.apache.rocketmq.remoting.protocol.body.ConsumerRunningInfo.
@@ -49,7 +49,7 @@ func ParseRunningInfo(response []byte) (out api.Running, err error) {
 	}
 	out = api.Running{Properties: map[string]string{}, Stacks: strings.ToValidUTF8(r.Stacks, "?")}
 	for name, v := range r.Properties {
-		out.Properties[name] = call.Clip(textOf(v))
+		out.Properties[name] = problem.Clip(textOf(v))
 	}
 	for key, q := range r.Queues {
 		var at struct {

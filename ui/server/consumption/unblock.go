@@ -6,6 +6,8 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/masking"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // UnblockQueue moves the message that blocks an ordered queue to the group's dead-letter queue.
@@ -18,7 +20,7 @@ func UnblockQueue(c *call.Call, in *call.GroupPath, b *api.UnblockQueue) (*api.Q
 		err = c.MayChange(call.ChangeOffsets, b.Topic)
 	}
 	if err == nil && !b.DryRun && (b.Offset == nil || *b.Offset < 0) {
-		err = call.BadParam("offset", "", "the offset of the blocking message, which a request with dryRun returns")
+		err = problem.BadParam("offset", "", "the offset of the blocking message, which a request with dryRun returns")
 	}
 	switch {
 	case err != nil:
@@ -36,11 +38,11 @@ func UnblockQueue(c *call.Call, in *call.GroupPath, b *api.UnblockQueue) (*api.Q
 			"queueId", b.QueueID, "offset", *b.Offset, "message", u.UniqKey)
 	}
 	if err != nil {
-		return nil, call.ChangeProblem(err)
+		return nil, problem.ChangeProblem(err)
 	}
 	if c.MayReadNamed(b.Topic) != nil {
 		u.Keys = ""
-	} else if call.MaskOf(c.Ctx).HidesKeys(b.Topic) {
+	} else if masked.MaskOf(c.Ctx).HidesKeys(b.Topic) {
 		u.Keys = masking.Mask
 	}
 	return &api.QueueUnblocked{Broker: b.Broker, Unblock: u}, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // UnusedGroups lists the consumer groups that are not in use.
@@ -61,10 +62,10 @@ func unusedTotal(r *findings.Report, match func(group string) bool) *api.UnusedT
 func MarkUnused(c *call.Call, in *call.GroupPath, b *api.MarkUnused) (*api.UnusedChanged, error) {
 	g, ok := c.Broker.InspectGroup(in.Group)
 	if !ok {
-		return nil, call.NotFound("no such consumer group", in.Group)
+		return nil, problem.NotFound("no such consumer group", in.Group)
 	}
 	if b.Unused && g.Online {
-		return nil, &call.Problem{Status: http.StatusConflict, Title: "the group is in use",
+		return nil, &problem.Problem{Status: http.StatusConflict, Title: "the group is in use",
 			Detail: fmt.Sprintf("%s has consumers online", g.Name),
 			Next:   "stop its consumers first, or mark the group as idle if its messages may wait forever"}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/cached"
 )
 
 func TestWorstIncludesOldestBacklog(t *testing.T) {
@@ -16,7 +16,7 @@ func TestWorstIncludesOldestBacklog(t *testing.T) {
 	}
 	groups = append(groups, inspect.Group{Name: "still", LagMessages: 1, OldestWaiting: 3}, inspect.Group{Name: "idle"})
 	got := Worst(groups)
-	if len(got) != 2*call.MaxWorst || got[0].Name != "busy99" || got[len(got)-1].Name != "still" {
+	if len(got) != 2*cached.MaxWorst || got[0].Name != "busy99" || got[len(got)-1].Name != "still" {
 		t.Errorf("%d groups, from %s to %s", len(got), got[0].Name, got[len(got)-1].Name)
 	}
 }

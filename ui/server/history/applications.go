@@ -12,6 +12,8 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/consumption"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 type applicationsQuery struct {
@@ -51,7 +53,7 @@ func Applications(c *call.Call, in *applicationsQuery) (*api.Applications, error
 func urgency(health string) int { return max(healthRank(health), healthRank(api.HealthUnknown)) }
 
 // Application returns the current state of an application.
-func Application(c *call.Call, in *call.ApplicationPath) (*api.ApplicationDetail, error) {
+func Application(c *call.Call, in *sources.ApplicationPath) (*api.ApplicationDetail, error) {
 	a, err := c.FindApplication(in.Application)
 	if err != nil {
 		return nil, err
@@ -95,7 +97,7 @@ func topicsOf(g *inspect.Group) []string {
 	names := subscribedTopics(g)
 	if len(names) == 0 {
 		for i := range g.Queues {
-			if topic := g.Queues[i].Topic; call.IsUserTopic(topic) {
+			if topic := g.Queues[i].Topic; masked.IsUserTopic(topic) {
 				names = append(names, topic)
 			}
 		}

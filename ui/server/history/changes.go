@@ -12,6 +12,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 const (
@@ -30,20 +32,20 @@ type changesQuery struct {
 func WhatChanged(c *call.Call, in *changesQuery) (*api.WhatChanged, error) {
 	now, from, to := time.Now(), in.FromMicros, in.ToMicros
 	if to-from > maxChangesRange.Microseconds() {
-		return nil, call.BadParam("from", fmt.Sprint(from), fmt.Sprintf("a range of at most %d days", int(maxChangesRange.Hours()/24)))
+		return nil, problem.BadParam("from", fmt.Sprint(from), fmt.Sprintf("a range of at most %d days", int(maxChangesRange.Hours()/24)))
 	}
 	about, err := scopeOf(c, in.Topic, in.Group)
 	if err != nil {
 		return nil, err
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
 	out := api.WhatChanged{Now: now.UnixMilli()}
 	err = findChanges(c, ctx, &out, about, from, min(to, now.UnixMicro()), in.MaxResults())
 	out.Coverage = c.Trail.Coverage(ctx, from, to)
-	out.Answer, out.Reason = call.AnswerOf(len(out.Changes), out.Coverage.Complete(), err)
+	out.Answer, out.Reason = problem.AnswerOf(len(out.Changes), out.Coverage.Complete(), err)
 	return &out, nil
 }
 
@@ -59,7 +61,7 @@ func scopeOf(c *call.Call, topic, group string) (a scope, err error) {
 	if topic != "" {
 		t, ok := c.Broker.InspectTopic(topic)
 		if !ok {
-			return a, call.NotFound("no such topic", topic)
+			return a, problem.NotFound("no such topic", topic)
 		}
 		a.topic = topic
 		a.topics, a.groups = []string{topic}, t.Groups[:min(len(t.Groups), maxScopeNames)]
@@ -67,7 +69,7 @@ func scopeOf(c *call.Call, topic, group string) (a scope, err error) {
 	if group != "" {
 		g, ok := c.Broker.InspectGroup(group)
 		if !ok {
-			return a, call.NotFound("no such consumer group", group)
+			return a, problem.NotFound("no such consumer group", group)
 		}
 		a.groups, a.group = []string{group}, group
 		if topic == "" {
@@ -120,7 +122,7 @@ func findChanges(c *call.Call, ctx context.Context, out *api.WhatChanged, a scop
 		return err
 	}
 	all := changes.FoldWith(events, c.Applications())
-	for _, change := range changes.WithRejections(all, call.Redacted(ctx, rejected)) {
+	for _, change := range changes.WithRejections(all, masked.Redacted(ctx, rejected)) {
 		switch {
 		case change.ToMicros < from:
 		case len(out.Changes) == limit:

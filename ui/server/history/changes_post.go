@@ -8,7 +8,10 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // Limits on the time of a posted change.
@@ -20,8 +23,8 @@ const (
 // PostChange records an external event, such as a deployment, in the trail.
 func PostChange(c *call.Call, _ *call.None, b *api.PostChange) (*changes.Change, error) {
 	if c.Post == nil {
-		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot record the change",
-			Detail: call.NoTrailText, Next: "enable the trail with trail.engine"}
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot record the change",
+			Detail: notrail.NoTrailText, Next: "enable the trail with trail.engine"}
 	}
 	h, err := postedEvent(c, b, time.Now())
 	if err != nil {
@@ -35,7 +38,7 @@ func PostChange(c *call.Call, _ *call.None, b *api.PostChange) (*changes.Change,
 	h.Detail = map[string]string{trail.DetailCode: trail.ChangePosted, "by": c.Actor()}
 	c.Post(h)
 	c.LogAction("post change", nil, "text", b.Text, "topic", b.Topic, "group", b.Group)
-	return new(changes.Fold(call.AsRepeated([]trail.Event{h}))[0]), nil
+	return new(changes.Fold(cached.AsRepeated([]trail.Event{h}))[0]), nil
 }
 
 // postedEvent validates a posted change and converts it to an event. Unknown names are rejected,
@@ -45,17 +48,17 @@ func postedEvent(c *call.Call, b *api.PostChange, now time.Time) (h trail.Event,
 		return h, err
 	}
 	if _, ok := c.Broker.InspectTopic(b.Topic); b.Topic != "" && !ok {
-		return h, call.NotFound("no such topic", b.Topic)
+		return h, problem.NotFound("no such topic", b.Topic)
 	}
 	if _, ok := c.Broker.InspectGroup(b.Group); b.Group != "" && !ok {
-		return h, call.NotFound("no such consumer group", b.Group)
+		return h, problem.NotFound("no such consumer group", b.Group)
 	}
 	at := now
 	if b.Time != 0 {
 		at = time.UnixMilli(b.Time)
 	}
 	if at.Before(now.Add(-maxPostedAge)) || at.After(now.Add(maxPostedSkew)) {
-		return h, call.BadParam("time", fmt.Sprint(b.Time),
+		return h, problem.BadParam("time", fmt.Sprint(b.Time),
 			fmt.Sprintf("a Unix time in ms within the last %d days (the current time is %d)", int(maxPostedAge.Hours()/24),
 				now.UnixMilli()))
 	}

@@ -25,7 +25,9 @@ import (
 	"github.com/contrailmq/contrail/ui/server/alerting"
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/consumption"
+	"github.com/contrailmq/contrail/ui/server/masked"
 	"github.com/contrailmq/contrail/ui/server/messages"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // Values of api.Explanation.Kind.
@@ -48,7 +50,7 @@ type explainQuery struct {
 // Explain describes a message, a key, a trace or a consumer group in plain text.
 func Explain(c *call.Call, in *explainQuery) (*api.Explanation, error) {
 	if in.What == "" {
-		return nil, call.BadParam("what", "", "a message ID, a key or a consumer group")
+		return nil, problem.BadParam("what", "", "a message ID, a key or a consumer group")
 	}
 	from, to, err := in.Bounds(c)
 	if err != nil {
@@ -60,7 +62,7 @@ func Explain(c *call.Call, in *explainQuery) (*api.Explanation, error) {
 	if in.Field != "" {
 		in.Kind = cmp.Or(in.Kind, kindKey)
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +74,7 @@ func Explain(c *call.Call, in *explainQuery) (*api.Explanation, error) {
 	if in.Kind == "" && (x.Kind == kindNothing || noSuchKey) {
 		x.missingTopic()
 	}
-	searched := idmatch.Search{Value: call.Clip(x.What), FromMicros: from}
+	searched := idmatch.Search{Value: problem.Clip(x.What), FromMicros: from}
 	if x.endsEarly {
 		searched.ToMicros = to
 	}
@@ -122,7 +124,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 	}
 	if kind == kindApplication {
 		if !x.application() {
-			x.Kind, x.Title = kindNothing, x.applicationText("not-found", "name", call.Clip(x.What))
+			x.Kind, x.Title = kindNothing, x.applicationText("not-found", "name", problem.Clip(x.What))
 		}
 		return
 	}
@@ -131,8 +133,8 @@ func (x *explanation) find(ctx context.Context, kind string) {
 		life := messages.Lifecycle(x.c, ctx, parse.ID(x.What))
 		if byID = &life.Life; len(byID.Messages) > 0 {
 			x.message(&life)
-		} else if byID.Reason == call.MessageHidden {
-			x.Kind, x.Title = kindNothing, x.text("hidden", "what", call.Clip(x.What))
+		} else if byID.Reason == masked.MessageHidden {
+			x.Kind, x.Title = kindNothing, x.text("hidden", "what", problem.Clip(x.What))
 		}
 		return x.Kind != ""
 	}
@@ -161,7 +163,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 			}
 		}
 		x.unindexed = j.Unindexed
-		hasGap := j.Answer != trail.Nothing && j.Reason != call.KeysMasked && !strings.HasPrefix(j.Reason, call.NotIndexed)
+		hasGap := j.Answer != trail.Nothing && j.Reason != masked.KeysMasked && !strings.HasPrefix(j.Reason, call.NotIndexed)
 		if len(j.Stops) > 0 || hasGap || len(j.Fields) > 0 {
 			x.key(ctx, &j)
 			return
@@ -370,7 +372,7 @@ func (x *explanation) changes(ctx context.Context, group string, now time.Time, 
 	var w api.WhatChanged
 	err = findChanges(x.c, ctx, &w, about, now.Add(-changedRange).UnixMicro(), now.UnixMicro(), maxExplainedChanges)
 	if err != nil {
-		x.add(x.groupText("changes-unknown", "reason", call.Clip(trail.ErrorText(err))), "")
+		x.add(x.groupText("changes-unknown", "reason", problem.Clip(trail.ErrorText(err))), "")
 		return
 	}
 	var lines []string

@@ -16,7 +16,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
 	"github.com/contrailmq/contrail/ui/server/messages"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // text renders a sentence of an explanation. The pairs are those of catalog.Values.
@@ -55,29 +57,29 @@ func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Lif
 			title = "id-unknown"
 		}
 	}
-	x.Kind, x.Title = kindNothing, x.text(title, "what", call.Clip(x.What), "from", x.from, "to", x.to)
+	x.Kind, x.Title = kindNothing, x.text(title, "what", problem.Clip(x.What), "from", x.from, "to", x.to)
 	if life != nil {
 		for _, id := range x.c.Store.AtSamePosition(ctx, parse.ID(x.What)) {
 			x.add(x.text("same-position", "id", id), "/messages/"+id)
 		}
 		if p := life.Coverage.Complete(); !p.Holds() {
-			x.Title = x.textWithGap("message-unknown", p, "what", call.Clip(x.What))
+			x.Title = x.textWithGap("message-unknown", p, "what", problem.Clip(x.What))
 			if kind == "" {
-				x.add(x.text("no-such-group", "what", call.Clip(x.What)), "")
-				x.add(x.text("no-such-key", "what", call.Clip(x.What), "from", x.from, "to", x.to), "")
+				x.add(x.text("no-such-group", "what", problem.Clip(x.What)), "")
+				x.add(x.text("no-such-key", "what", problem.Clip(x.What), "from", x.from, "to", x.to), "")
 			}
 		}
 	}
-	if (kind == "" || kind == kindKey) && call.AddMaskedGap(ctx, &trail.Coverage{}) {
+	if (kind == "" || kind == kindKey) && masked.AddMaskedGap(ctx, &trail.Coverage{}) {
 		if code == "" || kind == kindKey {
-			x.Title = x.text("masked-unknown", "what", call.Clip(x.What))
+			x.Title = x.text("masked-unknown", "what", problem.Clip(x.What))
 		}
 		x.add(x.text("masked"), "")
 	}
 	if (title == "nothing-or-id" || title == "no-such-key-or-id") && len(x.unindexed) == 0 {
-		x.add(x.text("not-scanned"), "", idmatch.ScanCommand("TOPIC", call.Clip(x.What)))
+		x.add(x.text("not-scanned"), "", idmatch.ScanCommand("TOPIC", problem.Clip(x.What)))
 	}
-	if kind != kindGroup && !call.ReadsAll(ctx) {
+	if kind != kindGroup && !masked.ReadsAll(ctx) {
 		x.add(x.text("restricted"), "")
 	}
 	x.similar(ctx)
@@ -89,7 +91,7 @@ func (x *explanation) similar(ctx context.Context) {
 		return
 	}
 	for _, k := range messages.FindPartial(x.c, ctx, x.What).Keys {
-		x.add(x.text("similar", "key", call.Clip(k.Key), "how", "explain.key-"+k.How, "topic", k.Topic, "at", k.AtMicros,
+		x.add(x.text("similar", "key", problem.Clip(k.Key), "how", "explain.key-"+k.How, "topic", k.Topic, "at", k.AtMicros,
 			"error", k.Text, "withError", optional("error", k.Text)), "/keys/"+call.Escape(k.Key))
 	}
 }
@@ -97,7 +99,7 @@ func (x *explanation) similar(ctx context.Context) {
 func (x *explanation) message(l *api.MessageLife) {
 	x.subject.Message = l
 	m := &l.Life.Messages[0]
-	keys := call.Clip(strings.Join(m.Keys, " "))
+	keys := problem.Clip(strings.Join(m.Keys, " "))
 	withKeys, field := optional("keys", keys), ""
 	if id := l.BusinessID; id != nil && id.Missing == "" {
 		keys, withKeys, field = id.Value, "explain.business-id", id.Field
@@ -186,7 +188,7 @@ func (x *explanation) key(ctx context.Context, j *api.KeyJourney) {
 	if x.endsEarly {
 		title += "-in-range"
 	}
-	x.Title = x.text(title, "key", call.Clip(j.Key), "since", j.FromMicros, "until", j.ToMicros, "summary", j.Summary.Text)
+	x.Title = x.text(title, "key", problem.Clip(j.Key), "since", j.FromMicros, "until", j.ToMicros, "summary", j.Summary.Text)
 	for _, n := range j.FieldNotes {
 		n.Localize(x.locale)
 		x.add(n.Text, "")
@@ -200,7 +202,7 @@ func (x *explanation) key(ctx context.Context, j *api.KeyJourney) {
 	}
 	if len(j.Stops) == 0 { // the key may be in a gap of the trail, or the user may mean something else
 		if _, ok := x.c.Broker.InspectTopic(x.What); ok {
-			x.add(x.text("is-topic", "what", call.Clip(x.What)), "/topics/"+call.Escape(x.What))
+			x.add(x.text("is-topic", "what", problem.Clip(x.What)), "/topics/"+call.Escape(x.What))
 		}
 		if j.Answer != trail.Failed {
 			x.similar(ctx)
@@ -217,14 +219,14 @@ func (x *explanation) mentionValue(ctx context.Context) {
 	counts, _ := x.c.Trail.CountByField(ctx, trail.Query{Key: x.What, FromMicros: x.from, ToMicros: x.to}) // a failure must not hide the group
 	if len(counts) > 0 {
 		x.c.AuditIDSearch("", "")
-		x.addCaveat(x.text("also-id", "what", call.Clip(x.What), "field", counts[0].Field))
+		x.addCaveat(x.text("also-id", "what", problem.Clip(x.What), "field", counts[0].Field))
 	}
 }
 
 func (x *explanation) trace(ctx context.Context, j *api.KeyJourney) {
 	x.Kind, x.Page = kindTrace, x.base+"/traces/"+call.Escape(j.Key)
 	j.Summary.Localize(x.locale)
-	x.Title = x.text("trace", "key", call.Clip(j.Key), "since", j.FromMicros, "until", j.ToMicros, "summary", j.Summary.Text)
+	x.Title = x.text("trace", "key", problem.Clip(j.Key), "since", j.FromMicros, "until", j.ToMicros, "summary", j.Summary.Text)
 	x.journey(ctx, j)
 }
 
@@ -250,7 +252,7 @@ func (x *explanation) journey(ctx context.Context, j *api.KeyJourney) {
 		x.stop(&j.Stops[i])
 	}
 	notes(true) // many topics have no readers by design
-	for _, f := range call.Redacted(ctx, j.Findings.Active) {
+	for _, f := range masked.Redacted(ctx, j.Findings.Active) {
 		f.Localize(x.locale)
 		x.finding(x.groupText("current", "text", f.Title), &f)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/consumption"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // healthOrder lists the values of api.GroupStatus.Health, the best first.
@@ -27,7 +28,7 @@ const maxEvaluationAge = time.Minute
 // groupStatuses holds the health, failures and dead letters of all consumer groups. It is built from memory once per request, so
 // that a list can sort by them.
 type groupStatuses struct {
-	team        *call.TeamScope
+	team        *teams.TeamScope
 	objects     *registry.State
 	worst       map[string]string // by group, the severity of its worst problem
 	complete    bool              // whether a group without a problem is known to be healthy
@@ -69,7 +70,7 @@ func (s *groupStatuses) addAlerts(c *call.Call, now time.Time) bool {
 	v := c.Alerts.View()
 	for i := range v.Alerts {
 		if a := &v.Alerts[i]; a.State == engine.Firing {
-			s.addProblem(a.Labels[call.GroupLabel], string(a.ProblemSeverity()))
+			s.addProblem(a.Labels[teams.GroupLabel], string(a.ProblemSeverity()))
 		}
 	}
 	outdated := len(v.Rules) > 0 && now.Sub(v.At) > maxEvaluationAge

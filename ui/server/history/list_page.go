@@ -11,7 +11,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // listQuery has the parameters that the lists of topics and consumer groups share.
@@ -30,7 +32,7 @@ type listQuery struct {
 // A listing describes how to filter and sort topics or consumer groups.
 type listing[T any] struct {
 	kind    string
-	meter   *call.Meter
+	meter   *cached.Meter
 	facts   func(*T) facts
 	related func(*T) []string // further names that q searches
 	states  map[string]func(*T) bool
@@ -120,7 +122,7 @@ func (l *listing[T]) key(owners *registry.State, r *row[T], column string) sortK
 	case "team":
 		return sortKey{text: call.Owner(owners, l.kind, r.name)}
 	case "description":
-		return sortKey{text: owners.Info(call.RegistryKinds[l.kind], r.name).Description}
+		return sortKey{text: owners.Info(sources.RegistryKinds[l.kind], r.name).Description}
 	case "rate":
 		if r.rate == nil {
 			return sortKey{number: math.SmallestNonzeroFloat64} // it has had messages, so it ranks above those that have not
@@ -144,7 +146,7 @@ func (l *listing[T]) match(owners *registry.State, entry *T, name, text string) 
 	case has(lower):
 		return 2
 	case slices.ContainsFunc(l.related(entry), has) || has(call.Owner(owners, l.kind, name)) ||
-		has(owners.Info(call.RegistryKinds[l.kind], name).Description):
+		has(owners.Info(sources.RegistryKinds[l.kind], name).Description):
 		return 1
 	}
 	return 0

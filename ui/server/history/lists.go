@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 type topicsQuery struct {
@@ -49,10 +50,10 @@ func Topics(c *call.Call, in *topicsQuery) (*api.Topics, error) {
 		return &out, nil
 	}
 	if in.DeadLetters {
-		all = call.Only(all, func(t *inspect.Topic) bool { return t.Messages > 0 && strings.HasPrefix(t.Name, trail.DeadPrefix) })
+		all = teams.Only(all, func(t *inspect.Topic) bool { return t.Messages > 0 && strings.HasPrefix(t.Name, trail.DeadPrefix) })
 	}
 	if in.GroupTopics == "0" {
-		all = call.Only(all, func(t *inspect.Topic) bool { return !belongsToGroup(t) })
+		all = teams.Only(all, func(t *inspect.Topic) bool { return !belongsToGroup(t) })
 	}
 	list := listing[inspect.Topic]{kind: api.KindTopic, meter: &c.TopicRates, columns: topicColumns,
 		facts:   func(t *inspect.Topic) facts { return facts{t.Name, t.System, t.Messages, t.MessagesIn} },
@@ -211,7 +212,7 @@ func consumerCount(g *inspect.Group) int {
 
 func Clients(c *call.Call, in *call.ByTeam) (*api.Clients, error) {
 	owners := c.Registry.Current()
-	out := &api.Clients{Clients: call.Only(c.Broker.InspectClients(), func(k *inspect.Client) bool {
+	out := &api.Clients{Clients: teams.Only(c.Broker.InspectClients(), func(k *inspect.Client) bool {
 		return in.Selects(owners, api.KindGroup, slices.Concat(k.ConsumerOf, k.ProducerOf)...)
 	})}
 	out.Applications = map[string]string{}

@@ -11,6 +11,9 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/preview"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // previewPeriod is the past period for which a setting is previewed.
@@ -26,8 +29,8 @@ func (in *previewPeriod) open(c *call.Call) (*preview.SettingsPreview, trail.Led
 		return nil, nil, call.ReversedRange(p.FromMicros, to)
 	}
 	if c.TrailOff() {
-		return nil, nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "a preview needs the trail",
-			Detail: call.NoTrailText, Next: "enable it with trail.engine"}
+		return nil, nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "a preview needs the trail",
+			Detail: notrail.NoTrailText, Next: "enable it with trail.engine"}
 	}
 	return p, c.Trail, nil
 }
@@ -44,13 +47,13 @@ type topicPreview struct {
 func PreviewTopic(c *call.Call, in *topicPreview) (*preview.SettingsPreview, error) {
 	t, ok := c.Broker.InspectTopic(in.Topic)
 	if !ok {
-		return nil, call.NotFound("no such topic", in.Topic)
+		return nil, problem.NotFound("no such topic", in.Topic)
 	}
 	given := manage.Values{"keepFor": in.KeepFor, "dedupWindow": in.DedupWindow, "dedupBy": in.DedupBy}
 	maps.DeleteFunc(given, func(_, value string) bool { return value == "" })
 	old, next, err := manage.Proposed(&t, given)
 	if err != nil {
-		return nil, &call.Problem{Status: http.StatusBadRequest, Title: "invalid setting", Detail: err.Error(),
+		return nil, &problem.Problem{Status: http.StatusBadRequest, Title: "invalid setting", Detail: err.Error(),
 			Next: "correct the value"}
 	}
 	p, ledger, err := in.open(c)
@@ -85,7 +88,7 @@ func PreviewTopic(c *call.Call, in *topicPreview) (*preview.SettingsPreview, err
 }
 
 // addStoredExpiry adds what a retention deletes at once, from the plan that would apply it.
-func addStoredExpiry(o call.Operator, p *preview.SettingsPreview, topic, keepFor string) error {
+func addStoredExpiry(o sources.Operator, p *preview.SettingsPreview, topic, keepFor string) error {
 	if o == nil {
 		return nil
 	}
@@ -98,7 +101,7 @@ func addStoredExpiry(o call.Operator, p *preview.SettingsPreview, topic, keepFor
 		return nil
 	}
 	if steps[0].Error != "" {
-		return &call.Problem{Status: http.StatusBadRequest, Title: "cannot preview this retention", Detail: steps[0].Error,
+		return &problem.Problem{Status: http.StatusBadRequest, Title: "cannot preview this retention", Detail: steps[0].Error,
 			Next: "check the topic and the value"}
 	}
 	p.Effects = append(p.Effects, preview.Immediate(steps[0].Expiry)...)
@@ -115,7 +118,7 @@ type groupPreview struct {
 func PreviewGroup(c *call.Call, in *groupPreview) (*preview.SettingsPreview, error) {
 	g, ok := c.Broker.InspectGroup(in.Group)
 	if !ok {
-		return nil, call.NotFound("no such consumer group", in.Group)
+		return nil, problem.NotFound("no such consumer group", in.Group)
 	}
 	p, ledger, err := in.open(c)
 	if err != nil || !bool(in.OrderByKey) {

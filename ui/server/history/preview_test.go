@@ -6,10 +6,10 @@ import (
 
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/diagnostics/preview"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
-type leaderless struct{ call.Operator }
+type leaderless struct{ sources.Operator }
 
 func (leaderless) PlanApply(*manage.ApplyDefinitions) ([]manage.Step, error) {
 	return nil, errors.New("no leader")

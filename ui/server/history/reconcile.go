@@ -16,6 +16,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // reconcileTimeout keeps a reconciliation that is not a job within the 60-second timeout that is common in proxies.
@@ -70,7 +72,7 @@ func Outline(c *call.Call, in *outlineQuery) (*reconcile.Outline, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +138,7 @@ func parsePosition(text string) (*reconcile.Position, error) {
 	id, err1 := strconv.ParseInt(queue, 10, 32)
 	at, err2 := strconv.ParseInt(offset, 10, 64)
 	if !complete || err1 != nil || err2 != nil {
-		return nil, call.BadParam("after", text, "the value of next in the previous response")
+		return nil, problem.BadParam("after", text, "the value of next in the previous response")
 	}
 	return &reconcile.Position{Broker: broker, QueueID: int32(id), Offset: at}, nil
 }
@@ -151,10 +153,10 @@ func (in *rowQuery) selection(limit int) (reconcile.Selection, error) {
 		return (s.Row == "" || s.Row == row) && reconcile.Section.Has(string(row)+"."+s.Reason)
 	}
 	if s.Row != "" && !slices.Contains(reconcile.AllRows, s.Row) {
-		return s, call.BadParam("row", string(s.Row), call.OneOf(rows...))
+		return s, problem.BadParam("row", string(s.Row), problem.OneOf(rows...))
 	}
 	if s.Reason != "" && !slices.ContainsFunc(reconcile.AllRows, exists) {
-		return s, call.BadParam("reason", s.Reason, "a reason that the statement lists for the row")
+		return s, problem.BadParam("reason", s.Reason, "a reason that the statement lists for the row")
 	}
 	return s, nil
 }
@@ -212,21 +214,21 @@ func ledgerFor(c *call.Call, topic, group string) (trail.Ledger, error) {
 	}
 	t, ok := c.Broker.InspectTopic(topic)
 	if !ok {
-		return nil, call.NotFound("no such topic", topic)
+		return nil, problem.NotFound("no such topic", topic)
 	}
 	if _, ok := c.Broker.InspectGroup(group); !ok {
-		return nil, call.NotFound("no such consumer group", group)
+		return nil, problem.NotFound("no such consumer group", group)
 	}
 	if t.System || strings.HasPrefix(topic, trail.RetryPrefix) || strings.HasPrefix(topic, trail.DeadPrefix) {
-		return nil, call.BadParam("topic", topic, "a topic that producers send to; its retries and dead letters are included")
+		return nil, problem.BadParam("topic", topic, "a topic that producers send to; its retries and dead letters are included")
 	}
 	if t.Attributes["message.type"] == "LITE" {
-		return nil, &call.Problem{Status: http.StatusBadRequest, Title: "lite topics cannot be reconciled",
-			Detail: fmt.Sprintf("topic %q has the type LITE", call.Clip(topic)), Next: "look up single keys with contrail explain"}
+		return nil, &problem.Problem{Status: http.StatusBadRequest, Title: "lite topics cannot be reconciled",
+			Detail: fmt.Sprintf("topic %q has the type LITE", problem.Clip(topic)), Next: "look up single keys with contrail explain"}
 	}
 	if c.TrailOff() || c.StoredBetween == nil {
-		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "a reconciliation needs the trail",
-			Detail: call.NoTrailText, Next: "enable it with trail.engine"}
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "a reconciliation needs the trail",
+			Detail: notrail.NoTrailText, Next: "enable it with trail.engine"}
 	}
 	return c.Trail, nil
 }
@@ -234,10 +236,10 @@ func ledgerFor(c *call.Call, topic, group string) (trail.Ledger, error) {
 func reconcileFailed(ctx context.Context, err error) error {
 	switch {
 	case errors.Is(err, reconcile.ErrTooManyCopies), errors.Is(err, reconcile.ErrTooManyMessages):
-		return &call.Problem{Status: http.StatusUnprocessableEntity, Title: "the reconciliation is too large",
+		return &problem.Problem{Status: http.StatusUnprocessableEntity, Title: "the reconciliation is too large",
 			Detail: err.Error(), Next: "choose a shorter period"}
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return &call.Problem{Status: http.StatusServiceUnavailable, Title: "the reconciliation timed out",
+		return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "the reconciliation timed out",
 			Detail: "the limit is " + reconcileTimeout.String(), Next: "choose a shorter period", Cause: err}
 	}
 	return trailFailed(err)

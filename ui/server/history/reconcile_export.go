@@ -14,6 +14,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
 
@@ -48,7 +50,7 @@ func ExportReconciliation(c *call.Call, in *rowExport, file *call.Download) erro
 	}
 	labels := c.NewLabeler(call.ExportLabelTime)
 	more, err := r.List(ctx, selection, func(found *reconcile.Message) error {
-		m := call.Redacted(ctx, reconciledMessage(ctx, labels, in.Topic, found))
+		m := masked.Redacted(ctx, reconciledMessage(ctx, labels, in.Topic, found))
 		if m.Keys == nil {
 			m.Keys = []string{}
 		}
@@ -57,7 +59,7 @@ func ExportReconciliation(c *call.Call, in *rowExport, file *call.Download) erro
 	})
 	switch {
 	case err != nil:
-		return table.end("the export stopped early: " + call.Clip(trail.ErrorText(cmp.Or(context.Cause(ctx), err))))
+		return table.end("the export stopped early: " + problem.Clip(trail.ErrorText(cmp.Or(context.Cause(ctx), err))))
 	case more:
 		return table.end(fmt.Sprintf("the export reached its limit of %d messages; choose a shorter period", maxReconcileExport))
 	}
@@ -78,7 +80,7 @@ func ExportKeyFates(c *call.Call, in *fatesExport, b *api.KeyList, file *call.Do
 	}
 	table, err := in.startTable(file, "keys", fateColumns)
 	for i := 0; err == nil && i < len(out.Fates); i++ {
-		f := call.Redacted(c.Ctx, out.Fates[i])
+		f := masked.Redacted(c.Ctx, out.Fates[i])
 		err = table.row(f, f.Key, f.Fate, f.Reason, f.Messages, f.Times, f.Replayed, f.Gap, f.ID, call.TimeOf(f.StoredMicros/1000))
 	}
 	return errors.Join(err, table.end(""))

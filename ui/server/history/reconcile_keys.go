@@ -14,6 +14,8 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/definition"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // ReconcileKeys is a POST only because of the size of its request.
@@ -23,7 +25,7 @@ func ReconcileKeys(c *call.Call, in *pairRange, b *api.KeyList) (*api.KeyFates, 
 
 // keyFates looks up a list of keys.
 func keyFates(c *call.Call, in *pairRange, b *api.KeyList, timeout time.Duration) (*api.KeyFates, error) {
-	if err := cmp.Or(call.RequireKeys(c.Ctx, in.Topic), c.MayReadNamed(in.Topic)); err != nil {
+	if err := cmp.Or(masked.RequireKeys(c.Ctx, in.Topic), c.MayReadNamed(in.Topic)); err != nil {
 		return nil, err
 	}
 	ctx, r, err := openReconciliation(c, in, timeout)
@@ -85,9 +87,9 @@ func keysOf(request *api.KeyList) (list definition.Keys, err error) {
 	file, err := base64.StdEncoding.DecodeString(request.File)
 	switch {
 	case err != nil:
-		return list, call.BadParam("file", request.File, "Base64")
+		return list, problem.BadParam("file", request.File, "Base64")
 	case len(file) > 0 && len(request.Keys) > 0:
-		return list, call.BadParam("keys", request.Keys[0], "either keys or file, not both")
+		return list, problem.BadParam("keys", request.Keys[0], "either keys or file, not both")
 	case len(file) > call.MaxImportBytes:
 		err = fmt.Errorf("it has %d bytes, and the limit is %d", len(file), call.MaxImportBytes)
 	case len(request.Keys) > 0:
@@ -97,7 +99,7 @@ func keysOf(request *api.KeyList) (list definition.Keys, err error) {
 			request.Column, reconcile.MaxKeys)
 	}
 	if err != nil {
-		return list, call.UnreadableFile("cannot read the list of keys", "correct the list, for example to one key per line", err)
+		return list, problem.UnreadableFile("cannot read the list of keys", "correct the list, for example to one key per line", err)
 	}
 	return list, nil
 }

@@ -16,7 +16,12 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
 	"github.com/contrailmq/contrail/ui/server/messages"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 const (
@@ -27,7 +32,7 @@ const (
 
 func replaySources(c *call.Call) (*replay.Sources, error) {
 	if c.TrailOff() || c.DeliverReplay == nil {
-		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "a replay needs the trail", Detail: call.NoTrailText,
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "a replay needs the trail", Detail: notrail.NoTrailText,
 			Next: "enable it with trail.engine, or reset the group's offsets instead"}
 	}
 	return &replay.Sources{Trail: c.Trail, Broker: c.Broker, Deliver: c.DeliverReplay, RestoreIDs: c.RestoreIDs}, nil
@@ -40,7 +45,7 @@ func planReplay(c *call.Call, group string, r *api.ReplayRequest) (context.Conte
 		return nil, nil, nil, err
 	}
 	if to := r.Selection.DeliveredTo; c.Team != nil && to != "" && !c.Team.SeesGroup(to) {
-		return nil, nil, nil, call.NotFound("no such consumer group", to)
+		return nil, nil, nil, problem.NotFound("no such consumer group", to)
 	}
 	from, err := replaySources(c)
 	if err == nil {
@@ -58,9 +63,9 @@ func planReplay(c *call.Call, group string, r *api.ReplayRequest) (context.Conte
 			return err
 		}
 		if r.Selection.FollowsIDs() { // the job compares all IDs, including the masked ones
-			return call.RequireUnmasked(ctx, topic, "a replay that follows business IDs")
+			return masked.RequireUnmasked(ctx, topic, "a replay that follows business IDs")
 		}
-		return call.RequireKeys(ctx, topic)
+		return masked.RequireKeys(ctx, topic)
 	})
 	_, isAmbiguous := errors.AsType[*idmatch.AmbiguousError](err)
 	if isAmbiguous || err == nil && p.SearchedIDs {
@@ -76,16 +81,16 @@ func planReplay(c *call.Call, group string, r *api.ReplayRequest) (context.Conte
 }
 
 func replayProblem(err error) error {
-	if _, ok := errors.AsType[*call.Problem](err); ok || err == nil {
+	if _, ok := errors.AsType[*problem.Problem](err); ok || err == nil {
 		return err
 	}
-	if call.IsOverBudget(err) {
-		return call.RejectedEdits(err)
+	if sources.IsOverBudget(err) {
+		return sources.RejectedEdits(err)
 	}
-	if _, ok := errors.AsType[*replay.InvalidError](err); ok || call.ResponseCode(err) == call.ResponseInvalid {
-		return &call.Problem{Status: http.StatusBadRequest, Title: "invalid replay", Detail: err.Error(), Next: "correct the request"}
+	if _, ok := errors.AsType[*replay.InvalidError](err); ok || call.ResponseCode(err) == problem.ResponseInvalid {
+		return &problem.Problem{Status: http.StatusBadRequest, Title: "invalid replay", Detail: err.Error(), Next: "correct the request"}
 	}
-	return call.BrokerFailed("the replay request failed", err)
+	return problem.BrokerFailed("the replay request failed", err)
 }
 
 func PreviewReplay(c *call.Call, in *call.GroupPath, r *api.ReplayRequest) (*api.ReplayPreview, error) {
@@ -124,12 +129,12 @@ func StartReplay(c *call.Call, in *call.GroupPath, r *api.ReplayRequest) (*api.R
 		return nil, replayProblem(ctx.Err())
 	}
 	if p.NoSuchID {
-		return nil, &call.Problem{Status: http.StatusBadRequest, Title: "nothing to replay", Detail: "no selected message has this business ID",
+		return nil, &problem.Problem{Status: http.StatusBadRequest, Title: "nothing to replay", Detail: "no selected message has this business ID",
 			Next: "check the time range and the field"}
 	}
-	ctx, cancel := context.WithTimeout(c.Ctx, call.RequestTimeout) // the query's limits must not interrupt the change
+	ctx, cancel := context.WithTimeout(c.Ctx, api.RequestTimeout) // the query's limits must not interrupt the change
 	defer cancel()
-	c.AllowWriting(call.RequestTimeout)
+	c.AllowWriting(api.RequestTimeout)
 	j, now := &p.Job, time.Now().UnixMilli()
 	j.ID, j.By, j.StartedAt, j.UpdatedAt, j.State = strings.ToLower(rand.Text()[:10]), c.Actor(), now, now, replay.Trying
 	if j.Request.SkipTrial {
@@ -145,11 +150,11 @@ func StartReplay(c *call.Call, in *call.GroupPath, r *api.ReplayRequest) (*api.R
 
 // sees reports whether the user may know of a job.
 func sees(ctx context.Context, j *replay.Job) bool {
-	t := call.TeamOf(ctx)
+	t := teams.TeamOf(ctx)
 	if to := j.Request.Selection.DeliveredTo; t != nil && (!t.SeesGroup(j.Group) || to != "" && !t.SeesGroup(to)) {
 		return false
 	}
-	return !slices.ContainsFunc(slices.Concat(j.Topics, j.Request.Selection.NextTopics()), func(topic string) bool { return !call.CanRead(ctx, topic) })
+	return !slices.ContainsFunc(slices.Concat(j.Topics, j.Request.Selection.NextTopics()), func(topic string) bool { return !masked.CanRead(ctx, topic) })
 }
 
 type replaysQuery struct {
@@ -178,7 +183,7 @@ func findReplay(c *call.Call, in *replayPath) (replay.Job, error) {
 	id := strings.ToLower(in.ID)
 	j, ok := replay.Get(c.Registry.Current(), id)
 	if !ok || j.Group != in.Group || !sees(c.Ctx, &j) {
-		return j, call.NotFound("no such replay", id)
+		return j, problem.NotFound("no such replay", id)
 	}
 	return j, nil
 }
@@ -201,7 +206,7 @@ func changeReplay(c *call.Call, in *replayPath, act string, do func(context.Cont
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(c.Ctx, call.RequestTimeout)
+	ctx, cancel := context.WithTimeout(c.Ctx, api.RequestTimeout)
 	defer cancel()
 	j, err := do(ctx, before.ID)
 	c.LogAction(act, err, "group", before.Group, "replay", before.ID, "rate", j.Request.Rate)
@@ -216,7 +221,7 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 	}
 	from, err := replaySources(c)
 	if sel := &j.Request.Selection; err == nil && sel.NeedsKeys() {
-		err = call.RequireKeys(c.Ctx, slices.Concat(j.Topics, sel.NextTopics())...)
+		err = masked.RequireKeys(c.Ctx, slices.Concat(j.Topics, sel.NextTopics())...)
 	}
 	if err != nil {
 		return err
@@ -235,7 +240,7 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 	labels := c.NewLabeler(call.ExportLabelTime)
 	err = from.Check(ctx, &j, &all, func(m api.ReplayMessage, stored *trail.Message) error {
 		m.BusinessID = labels.Label(ctx, m.Topic, stored)
-		m = call.Redacted(ctx, m)
+		m = masked.Redacted(ctx, m)
 		written++
 		return call.WriteCSV(file, []string{m.Outcome, m.Topic, strings.Join(m.Keys, " "), m.Tag, m.ID, call.Iso(m.AtMicros / 1000),
 			m.BusinessID.Or("")})
@@ -245,7 +250,7 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 		if cause == nil {
 			cause = errors.New("the others are no longer in the trail")
 		}
-		note := fmt.Sprintf("truncated after %d of %d messages: %s", written, total, call.Clip(cause.Error()))
+		note := fmt.Sprintf("truncated after %d of %d messages: %s", written, total, problem.Clip(cause.Error()))
 		file.Truncated(note)
 		return call.WriteCSV(file, []string{"note: " + note, "", "", "", "", "", ""})
 	}

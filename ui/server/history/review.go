@@ -13,6 +13,8 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/consumption"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // A review that is not a job must respond within the 60-second timeout that is common in proxies. reviewReplay limits
@@ -55,7 +57,7 @@ func runReview(c *call.Call, in *reviewRequest, examples int, timeout time.Durat
 		return nil, nil, err
 	}
 	if c.TrailOff() {
-		return nil, nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "a review needs the trail", Detail: call.NoTrailText,
+		return nil, nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "a review needs the trail", Detail: notrail.NoTrailText,
 			Next: "enable it with trail.engine, or run contrail findings for recent problems"}
 	}
 	ctx, err := c.AcquireJob(timeout)
@@ -65,8 +67,8 @@ func runReview(c *call.Call, in *reviewRequest, examples int, timeout time.Durat
 	q.Examples = examples
 	r, err := review.Run(ctx, c.Trail, q)
 	if err != nil {
-		return nil, nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
-			Detail: call.Clip(trail.ErrorText(err)), Next: "check the trail's status on the console's overview, or choose a shorter range"}
+		return nil, nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
+			Detail: problem.Clip(trail.ErrorText(err)), Next: "check the trail's status on the console's overview, or choose a shorter range"}
 	}
 	return ctx, r, nil
 }
@@ -85,18 +87,18 @@ func reviewQuery(c *call.Call, in *reviewRequest) (review.Query, error) {
 	if in.Late != "" {
 		var err error
 		if q.Late, err = parse.Duration(in.Late); err != nil {
-			return q, call.BadParam("late", in.Late, "a duration such as 30s or 5m")
+			return q, problem.BadParam("late", in.Late, "a duration such as 30s or 5m")
 		}
 	}
 	// A misspelled name would otherwise look like a range without problems.
 	if q.Group != "" && !slices.ContainsFunc(q.Groups, func(g inspect.Group) bool { return g.Name == q.Group }) {
-		return q, call.NotFound("no such consumer group", q.Group)
+		return q, problem.NotFound("no such consumer group", q.Group)
 	}
 	if q.Topic != "" && !slices.ContainsFunc(q.Topics, func(t inspect.Topic) bool { return t.Name == q.Topic }) {
-		return q, call.NotFound("no such topic", q.Topic)
+		return q, problem.NotFound("no such topic", q.Topic)
 	}
 	if err := q.Validate(); err != nil {
-		return q, &call.Problem{Status: http.StatusBadRequest, Title: "invalid review request", Detail: err.Error(),
+		return q, &problem.Problem{Status: http.StatusBadRequest, Title: "invalid review request", Detail: err.Error(),
 			Next: "change from, to or late"}
 	}
 	return q, nil

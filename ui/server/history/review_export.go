@@ -10,6 +10,7 @@ import (
 
 	"github.com/contrailmq/contrail/diagnostics/review"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
 
@@ -48,7 +49,7 @@ func ExportReview(c *call.Call, in *reviewExport, file *call.Download) error {
 		out = reviewSheets{xlsx.New(file)}
 	}
 	for i := range r.Findings {
-		r.Findings[i] = call.Redacted(ctx, r.Findings[i])
+		r.Findings[i] = masked.Redacted(ctx, r.Findings[i])
 	}
 	if err := out.begin(r); err != nil {
 		return err
@@ -59,7 +60,7 @@ func ExportReview(c *call.Call, in *reviewExport, file *call.Download) error {
 			return errExportFull
 		}
 		written++
-		return out.message(new(call.Redacted(ctx, *m)))
+		return out.message(new(masked.Redacted(ctx, *m)))
 	})
 	var notes []string
 	for _, n := range r.Notes {

@@ -11,15 +11,19 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/alerting"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/consumption"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 func Node(c *call.Call, _ *call.None) (*inspect.Node, error) {
 	return new(c.Broker.InspectNode()), nil
 }
 func TrailStatus(c *call.Call, _ *call.None) (*trail.Status, error) {
-	return new(call.TrailStatus(c.Ctx, c.Trail.Status())), nil
+	return new(teams.TrailStatus(c.Ctx, c.Trail.Status())), nil
 }
 
 func describeTopic(c *call.Call, t *inspect.Topic) api.DescribedTopic {
@@ -45,7 +49,7 @@ func Topic(c *call.Call, in *call.TopicPath) (*api.DescribedTopic, error) {
 	name := in.Topic
 	t, ok := c.Broker.InspectTopic(name)
 	if !ok {
-		return nil, call.NotFound("no such topic", name)
+		return nil, problem.NotFound("no such topic", name)
 	}
 	return new(describeTopic(c, &t)), nil
 }
@@ -66,7 +70,7 @@ type clientQuery struct {
 func Client(c *call.Call, in *clientQuery) (*inspect.ClientDetail, error) {
 	d, ok := c.Broker.InspectClient(in.Client, in.Addr)
 	if !ok {
-		return nil, call.NotFound("no such client is connected", in.Client)
+		return nil, problem.NotFound("no such client is connected", in.Client)
 	}
 	return &d, nil
 }
@@ -74,7 +78,7 @@ func Client(c *call.Call, in *clientQuery) (*inspect.ClientDetail, error) {
 func Overview(c *call.Call, _ *call.None) (*api.Overview, error) {
 	b := c.Broker
 	topics, groups := b.InspectTopics(), b.InspectGroups()
-	o := api.Overview{Node: b.InspectNode(), Trail: call.TrailStatus(c.Ctx, c.Trail.Status()),
+	o := api.Overview{Node: b.InspectNode(), Trail: teams.TrailStatus(c.Ctx, c.Trail.Status()),
 		Clients: len(b.InspectClients())}
 	for _, a := range c.Applications().All() {
 		o.Applications++
@@ -95,7 +99,7 @@ func Overview(c *call.Call, _ *call.None) (*api.Overview, error) {
 		}
 	}
 	o.Empty = !slices.ContainsFunc(topics, func(t inspect.Topic) bool { return !t.System && t.Messages > 0 })
-	o.TrailOff = o.Trail.StoreText == call.NoTrailText
+	o.TrailOff = o.Trail.StoreText == notrail.NoTrailText
 	isBehind := groupStates(c, time.Now().UnixMilli())["behind"]
 	for i := range groups {
 		if groups[i].System {
@@ -109,12 +113,12 @@ func Overview(c *call.Call, _ *call.None) (*api.Overview, error) {
 	o.Lag, o.Worst = inspect.LagOf(groups), consumption.Worst(groups)
 	o.Odd = consumption.OutlierConsumers(c, o.Worst)
 	o.Firing, o.Episodes, o.Alerts = alerting.FiringAlerts(c)
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	var proof trail.Proof
 	if err == nil {
 		o.Happenings, proof, err = c.Events.Of(c.TrailScope.Restriction()).Recent(ctx, time.Now(), c.Applications())
 	}
-	o.Answer, o.Reason = call.AnswerOf(len(o.Happenings), proof, err)
+	o.Answer, o.Reason = problem.AnswerOf(len(o.Happenings), proof, err)
 	return &o, nil
 }
 
@@ -134,7 +138,7 @@ func unread(topics []inspect.Topic) (count int, names []string, all int) {
 	slices.SortFunc(found, func(a, b inspect.Topic) int {
 		return cmp.Or(cmp.Compare(b.Messages, a.Messages), cmp.Compare(a.Name, b.Name))
 	})
-	for _, t := range found[:min(len(found), call.MaxUnread)] {
+	for _, t := range found[:min(len(found), cached.MaxUnread)] {
 		names = append(names, t.Name)
 	}
 	return count, names, len(found)
@@ -147,7 +151,7 @@ type eventsQuery struct {
 
 func Happenings(c *call.Call, in *eventsQuery) (*api.Happenings, error) {
 	from, to := in.FromMicros, in.ToMicros
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +173,7 @@ func Rates(c *call.Call, in *ratesQuery) (*api.Rates, error) {
 	finest := max(time.Second.Microseconds(), (to-from+call.MaxRatePoints-1)/call.MaxRatePoints)
 	// Limit the number of points to about the width of a chart in pixels.
 	step := max(in.Step.Or(max(time.Minute.Microseconds(), (to-from)/60)), finest)
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -201,6 +205,6 @@ func totalOf(rates []trail.Rate) (n uint64) {
 
 // trailFailed converts a trail error to a problem, for responses that have no answer field.
 func trailFailed(err error) error {
-	return &call.Problem{Status: http.StatusServiceUnavailable, Title: "the trail is unavailable",
-		Detail: call.Clip(trail.ErrorText(err)), Next: "check the trail's status; message delivery is not affected", Cause: err}
+	return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "the trail is unavailable",
+		Detail: problem.Clip(trail.ErrorText(err)), Next: "check the trail's status; message delivery is not affected", Cause: err}
 }

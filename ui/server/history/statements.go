@@ -12,6 +12,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 func DailyStatements(c *call.Call, in *call.Subject) (*api.StatementSchedules, error) {
@@ -77,7 +79,7 @@ func ExportDailyStatements(c *call.Call, in *statementsExport, file *call.Downlo
 }
 
 func noStatements() error {
-	return &call.Problem{Status: http.StatusNotFound, Title: "no daily statements",
+	return &problem.Problem{Status: http.StatusNotFound, Title: "no daily statements",
 		Detail: "none are kept for this topic and consumer group", Next: "check the names with contrail statements list"}
 }
 
@@ -92,7 +94,7 @@ func ChangeDailyStatements(c *call.Call, _ *call.None, r *api.ChangeStatements) 
 		return nil, err
 	}
 	if t := c.Team; t != nil {
-		if err := t.Require(call.AnyRight, api.KindTopic, r.Topic); err != nil {
+		if err := t.Require(sources.AnyRight, api.KindTopic, r.Topic); err != nil {
 			return nil, err
 		}
 	}
@@ -125,7 +127,7 @@ func planStatements(c *call.Call, r *api.ChangeStatements) (out api.ChangedState
 		}
 		schedule, edits, out.Deleted, err = daily.Put(state, r.Topic, r.Group, r.Zone, r.KeepDays, time.Now())
 		if err != nil {
-			return out, nil, call.RejectedEdits(err)
+			return out, nil, sources.RejectedEdits(err)
 		}
 	}
 	out.Schedule = describeSchedule(&schedule)

@@ -12,6 +12,11 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // Limits of the sample from which an application's errors are taken.
@@ -22,7 +27,7 @@ const (
 )
 
 type activityQuery struct {
-	call.ApplicationPath
+	sources.ApplicationPath
 	call.TimeRange
 }
 
@@ -32,11 +37,11 @@ func ApplicationActivity(c *call.Call, in *activityQuery) (*api.ApplicationActiv
 	if err != nil {
 		return nil, err
 	}
-	out := &api.ApplicationActivity{Answer: trail.NotRecorded, Reason: call.NoTrailText, Coverage: trail.Uncovered(trail.GapOff, call.NoTrailText)}
+	out := &api.ApplicationActivity{Answer: trail.NotRecorded, Reason: notrail.NoTrailText, Coverage: trail.Uncovered(trail.GapOff, notrail.NoTrailText)}
 	if c.TrailOff() {
 		return out, nil
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +59,7 @@ func ApplicationActivity(c *call.Call, in *activityQuery) (*api.ApplicationActiv
 	if out.Reported && err == nil {
 		out.Services, err = servicesOf(ctx, c, a, busiestGroups(a, counts.Taken))
 	}
-	out.Answer, out.Reason = call.AnswerOf(len(out.Sends)+len(out.Errors)+len(out.Services), out.Coverage.Complete(), err)
+	out.Answer, out.Reason = problem.AnswerOf(len(out.Sends)+len(out.Errors)+len(out.Services), out.Coverage.Complete(), err)
 	return out, nil
 }
 
@@ -115,7 +120,7 @@ func reportedErrors(ctx context.Context, c *call.Call, groups []string, from, to
 		}
 		byError := errorTally{}
 		for _, id := range ids {
-			byError.add(call.Only(found[id], func(a *trail.Attempt) bool { return call.CanRead(ctx, a.Topic) }), group, endingError)
+			byError.add(teams.Only(found[id], func(a *trail.Attempt) bool { return masked.CanRead(ctx, a.Topic) }), group, endingError)
 		}
 		for _, e := range byError {
 			by := trail.Attempt{}

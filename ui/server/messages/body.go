@@ -15,7 +15,11 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/bodies"
 	"github.com/contrailmq/contrail/ui/masking"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // maxHexBytes limits the hex dump of a body.
@@ -48,14 +52,14 @@ func MessageRaw(c *call.Call, in *rawBody, file *call.Download) error {
 		return err
 	}
 	if masking.StateOf(v) == masking.BodyHidden {
-		return call.MaskedProblem("a masking rule hides this message's body")
+		return masked.MaskedProblem("a masking rule hides this message's body")
 	}
 	name := strings.Map(func(r rune) rune {
 		if r < 0x80 && (unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-') {
 			return r
 		}
 		return '_'
-	}, call.OffsetID(v))
+	}, fromlog.OffsetID(v))
 	body, compression := v.Body(), v.Compression()
 	if in.Plain == "1" {
 		if plain, note := new(message.Inflater).OriginalBody(v); note == "" {
@@ -69,14 +73,14 @@ func MessageRaw(c *call.Call, in *rawBody, file *call.Download) error {
 func readableMessage(c *call.Call, in *copyOfMessage) (message.View, error) {
 	v, err := requestedMessage(c, string(in.ID), in.Position.Or(-1))
 	if err == nil {
-		call.AuditRecord(c).Resource = audit.Resource("topic", string(v.Destination()))
+		audited.AuditRecord(c.Request).Resource = audit.Resource("topic", string(v.Destination()))
 		err = c.MayRead(v.Destination())
 	}
 	return v, err
 }
 
 func requestedMessage(c *call.Call, id string, position int64) (message.View, error) {
-	ctx, cancel := context.WithTimeout(c.Ctx, call.RequestTimeout)
+	ctx, cancel := context.WithTimeout(c.Ctx, api.RequestTimeout)
 	defer cancel()
 	if position >= 0 {
 		if v, ok := c.Store.At(ctx, id, position); ok {
@@ -87,7 +91,7 @@ func requestedMessage(c *call.Call, id string, position int64) (message.View, er
 	if v, ok := c.Store.Stored(ctx, id, nil); ok { // most messages can be found without the trail
 		return v, nil
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -113,6 +117,6 @@ func DisplayBody(v message.View, schema *bodies.Schema) api.Body {
 	b.Hex = hex.EncodeToString(d.Plain[:min(len(d.Plain), maxHexBytes)])
 	b.Kind, b.Text, b.ProtobufType, b.UnknownFields = d.Kind, string(d.Text), d.Type, d.UnknownFields
 	b.Encoding = d.Encoding
-	b.Error, b.SchemaError = call.CauseText(d.Err), call.CauseText(d.SchemaErr)
+	b.Error, b.SchemaError = problem.CauseText(d.Err), problem.CauseText(d.SchemaErr)
 	return b
 }

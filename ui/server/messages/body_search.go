@@ -15,7 +15,12 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/bodies"
 	bodysearch "github.com/contrailmq/contrail/ui/bodies/search"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // Limits of searches inside bodies.
@@ -58,7 +63,7 @@ func SearchBodies(c *call.Call, in *bodyQuery, out *call.Stream[api.BodySearch])
 		return err
 	}
 	if usesKeys.MatchString(in.Where) {
-		if err := call.RequireKeys(c.Ctx, topic); err != nil {
+		if err := masked.RequireKeys(c.Ctx, topic); err != nil {
 			return err
 		}
 	}
@@ -74,13 +79,13 @@ func SearchBodies(c *call.Call, in *bodyQuery, out *call.Stream[api.BodySearch])
 	defer context.AfterFunc(c.Tasks.Ctx, cancel)()
 	scan.Ranges = c.Ranges(ctx, q, scan.Cursor.Before())
 	if !slices.ContainsFunc(scan.Ranges, func(r inspect.Range) bool { return r.Exists || r.Err != nil || r.Unconfirmed }) {
-		return call.NotFound("no such topic", topic)
+		return problem.NotFound("no such topic", topic)
 	}
 	scan.Schemas, scan.Transform = c.Schemas, searchTransform(c, ctx, topic)
 	scan.HasPending = c.Operator != nil && hasPending(c.Operator, q)
 
 	// The text and the condition are not recorded, because they often quote the contents that are looked for.
-	call.AuditOf(c.Request).AddDetails("from", time.UnixMilli(q.FromMillis).UTC().Format(time.RFC3339),
+	audited.AuditOf(c.Request).AddDetails("from", time.UnixMilli(q.FromMillis).UTC().Format(time.RFC3339),
 		"to", time.UnixMilli(q.ToMillis).UTC().Format(time.RFC3339))
 	if !out.Start() {
 		return nil
@@ -93,11 +98,11 @@ func SearchBodies(c *call.Call, in *bodyQuery, out *call.Stream[api.BodySearch])
 }
 
 // hasPending reports whether a scheduled message or an open transaction that was stored in a range may be waiting for its topic.
-func hasPending(o call.Operator, q inspect.RangeQuery) bool {
+func hasPending(o sources.Operator, q inspect.RangeQuery) bool {
 	isInRange := func(stored int64) bool { return q.FromMillis <= stored && stored < q.ToMillis }
-	open := o.Transactions(inspect.TransactionQuery{Topic: q.Topic, Limit: call.MaxLimit})
-	due, err := o.Scheduled(inspect.ScheduledQuery{Topic: q.Topic, Limit: call.MaxLimit})
-	mayHaveMore := err != nil || open.Incomplete || due.Incomplete || max(len(open.Halves), len(due.Messages)) == call.MaxLimit
+	open := o.Transactions(inspect.TransactionQuery{Topic: q.Topic, Limit: api.MaxLimit})
+	due, err := o.Scheduled(inspect.ScheduledQuery{Topic: q.Topic, Limit: api.MaxLimit})
+	mayHaveMore := err != nil || open.Incomplete || due.Incomplete || max(len(open.Halves), len(due.Messages)) == api.MaxLimit
 	return mayHaveMore || slices.ContainsFunc(open.Halves, func(t inspect.Transaction) bool { return isInRange(t.Stored) }) ||
 		slices.ContainsFunc(due.Messages, func(m inspect.Scheduled) bool { return isInRange(m.Stored) })
 }
@@ -107,7 +112,7 @@ var usesKeys = regexp.MustCompile(`(^|[^.\w"'])keys\b`)
 
 // searchTransform returns the request's transform, extended to hide the retries and dead letters that a team user does not see.
 func searchTransform(c *call.Call, ctx context.Context, topic string) bodies.Transform {
-	transform, t := c.Store.Transform(ctx, topic), call.TeamOf(ctx)
+	transform, t := masked.Transform(ctx, c.Schemas, topic), teams.TeamOf(ctx)
 	if t == nil {
 		return transform
 	}
@@ -123,30 +128,30 @@ func searchTransform(c *call.Call, ctx context.Context, topic string) bodies.Tra
 func (in *bodyQuery) scan() (scan *bodysearch.Scan, q inspect.RangeQuery, err error) {
 	query := bodysearch.Query{Text: in.Text, MatchCase: bool(in.MatchCase), Condition: strings.TrimSpace(in.Where)}
 	if query.Text == "" && query.Condition == "" {
-		return nil, q, call.BadParam("text", "", "the text to find, a condition in where, or both")
+		return nil, q, problem.BadParam("text", "", "the text to find, a condition in where, or both")
 	}
 	scan = &bodysearch.Scan{Limit: in.MaxResults(), MaxBytes: defaultSearchBytes, Pause: searchPause, Timeout: defaultSearchTimeout}
 	if in.MaxBytes != "" {
 		n, err := parse.Size(in.MaxBytes)
 		scan.MaxBytes = min(n, 1<<60)
 		if err != nil || n <= 0 {
-			return nil, q, call.BadParam("maxBytes", in.MaxBytes, "a size such as 500MiB")
+			return nil, q, problem.BadParam("maxBytes", in.MaxBytes, "a size such as 500MiB")
 		}
 	}
 	if in.Timeout != "" {
 		if scan.Timeout, err = parse.Duration(in.Timeout); err != nil || scan.Timeout <= 0 || scan.Timeout > maxSearchTimeout {
-			return nil, q, call.BadParam("timeout", in.Timeout, fmt.Sprintf("a duration with a unit, such as 30s, up to %v", maxSearchTimeout))
+			return nil, q, problem.BadParam("timeout", in.Timeout, fmt.Sprintf("a duration with a unit, such as 30s, up to %v", maxSearchTimeout))
 		}
 	}
 	if scan.Matcher, err = bodysearch.NewMatcher(query); err != nil {
-		return nil, q, &call.Problem{Status: http.StatusBadRequest, Title: "invalid condition", Detail: call.Clip(err.Error()),
+		return nil, q, &problem.Problem{Status: http.StatusBadRequest, Title: "invalid condition", Detail: problem.Clip(err.Error()),
 			Next: `write a CEL expression on body, text, properties, tag or keys, such as body.amount > 100 && tag == "paid"`}
 	}
 	cursor := &scan.Cursor
 	cursor.Search, cursor.FromMicros, cursor.ToMicros = bodysearch.Fingerprint(in.Topic, in.Lite, query), in.FromMicros, in.ToMicros
 	if in.Next != "" {
 		if *cursor, err = bodysearch.ParseCursor(in.Next, cursor.Search); err != nil {
-			return nil, q, call.BadParam("next", in.Next, err.Error())
+			return nil, q, problem.BadParam("next", in.Next, err.Error())
 		}
 	} else if now := time.Now().UnixMicro(); in.FromMicros < now {
 		cursor.ToMicros = min(in.ToMicros, now) // the result must not claim to cover the future

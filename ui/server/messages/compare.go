@@ -12,6 +12,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 const (
@@ -64,13 +67,13 @@ func (in *compareQuery) ranges() (q, earlier comparison, err error) {
 	earlier.FromMicros = in.AgainstFrom.Or(earlier.ToMicros - (in.ToMicros - in.FromMicros))
 	switch {
 	case q.Most > 0 && q.Most <= q.Least:
-		err = call.BadParam("most", call.FormatInt(q.Most), "a duration greater than least")
+		err = problem.BadParam("most", call.FormatInt(q.Most), "a duration greater than least")
 	case q.Set == compare.SetMatching && q.Tag+q.Key+q.ProducerGroup+q.Client == "":
-		err = call.BadParam("set", q.Set, "tag, key, producerGroup or client to be set as well")
+		err = problem.BadParam("set", q.Set, "tag, key, producerGroup or client to be set as well")
 	case q.Set == compare.SetAll && in.Against != againstEarlier:
-		err = call.BadParam("against", in.Against, againstEarlier+", because set=all leaves no other messages")
+		err = problem.BadParam("against", in.Against, againstEarlier+", because set=all leaves no other messages")
 	case earlier.FromMicros >= earlier.ToMicros:
-		err = call.BadParam("againstFrom", call.FormatInt(earlier.FromMicros), "a time before againstTo")
+		err = problem.BadParam("againstFrom", call.FormatInt(earlier.FromMicros), "a time before againstTo")
 	}
 	return q, earlier, err
 }
@@ -82,14 +85,14 @@ func Compare(c *call.Call, in *compareQuery) (*api.Comparison, error) {
 		return nil, err
 	}
 	isEarlier := in.Against == againstEarlier
-	ctx, err := c.AcquireHeavy(call.RequestTimeout)
+	ctx, err := c.AcquireHeavy(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
-	out := api.Comparison{Set: q.Set, Outcome: compare.TooFew, Answer: trail.NotRecorded, Reason: call.NoTrailText}
+	out := api.Comparison{Set: q.Set, Outcome: compare.TooFew, Answer: trail.NotRecorded, Reason: notrail.NoTrailText}
 	out.Coverage = c.Trail.Coverage(ctx, q.FromMicros, q.ToMicros)
 	if q.Key != "" && q.Topic == "" {
-		call.AddMaskedGap(ctx, &out.Coverage)
+		masked.AddMaskedGap(ctx, &out.Coverage)
 	}
 	if c.TrailOff() {
 		return &out, nil
@@ -116,7 +119,7 @@ func Compare(c *call.Call, in *compareQuery) (*api.Comparison, error) {
 	}
 	without := selectionAttributes(&q)
 	facts := [][]compare.Fact{factsOf(chosen, width, without), factsOf(others, width, without)}
-	call.DropMaskedKeys(ctx, facts...)
+	masked.DropMaskedKeys(ctx, facts...)
 	addReports(c, ctx, facts, chosen, others)
 	out.Properties = readProperties(c, facts, chosen, others)
 	addFindings(&out, &q, compare.Rank(facts[0], facts[1]))
@@ -213,7 +216,7 @@ func earlierBaseline(ctx context.Context, reader trail.Samples, q *comparison, o
 // sampleOf returns a sample of the messages that the user may read.
 func sampleOf(ctx context.Context, reader trail.Samples, q trail.SampleQuery) trail.Sample {
 	got := wholeSample(ctx, reader, q)
-	got.Messages = call.Visible(ctx, got.Messages)
+	got.Messages = masked.Visible(ctx, got.Messages)
 	return got
 }
 
@@ -222,7 +225,7 @@ func sampleOf(ctx context.Context, reader trail.Samples, q trail.SampleQuery) tr
 func wholeSample(ctx context.Context, reader trail.Samples, q trail.SampleQuery) trail.Sample {
 	got, err := reader.Sample(ctx, q)
 	if err != nil {
-		got = trail.Sample{Answer: trail.Failed, Reason: call.Clip(trail.ErrorText(err))}
+		got = trail.Sample{Answer: trail.Failed, Reason: problem.Clip(trail.ErrorText(err))}
 	}
 	return got
 }
@@ -298,13 +301,13 @@ type heatmapQuery struct {
 func Heatmap(c *call.Call, in *heatmapQuery) (*compare.HeatMap, error) {
 	q := in.comparison(in.Subject, in.TimeRange)
 	q.Parts = compare.HeatMoments
-	h := compare.HeatMap{Answer: trail.NotRecorded, Reason: call.NoTrailText, Metric: q.Metric,
-		Coverage: trail.Uncovered(trail.GapOff, call.NoTrailText)}
+	h := compare.HeatMap{Answer: trail.NotRecorded, Reason: notrail.NoTrailText, Metric: q.Metric,
+		Coverage: trail.Uncovered(trail.GapOff, notrail.NoTrailText)}
 	h.Divide(&trail.Sample{}, q.FromMicros, q.ToMicros)
 	if c.TrailOff() {
 		return &h, nil
 	}
-	ctx, err := c.AcquireHeavy(call.RequestTimeout)
+	ctx, err := c.AcquireHeavy(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}

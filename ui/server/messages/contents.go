@@ -6,7 +6,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/ui/bodies"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/masked"
 )
 
 // contents collects the properties and bodies of the messages on the two sides of a comparison. The trail has neither.
@@ -18,8 +19,8 @@ type contents struct {
 	bodies     [2]map[int]compare.Body
 }
 
-func newContents(s *call.MessageStore, ctx context.Context) *contents {
-	return &contents{schemas: s.Schemas, transform: s.Transform(ctx, ""),
+func newContents(s *fromlog.MessageStore, ctx context.Context) *contents {
+	return &contents{schemas: s.Schemas, transform: masked.Transform(ctx, s.Schemas, ""),
 		properties: [2]map[int]map[string]string{{}, {}}, bodies: [2]map[int]compare.Body{{}, {}}}
 }
 

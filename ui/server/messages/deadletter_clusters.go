@@ -14,6 +14,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/notrail"
 )
 
 // Limits of dead-letter clustering.
@@ -59,13 +61,13 @@ func ClusterDeadLetters(c *call.Call, in *clusterQuery) (*api.LetterClusters, er
 	if len(letters) == 0 {
 		return &out, nil
 	}
-	ctx, err := c.AcquireHeavy(call.RequestTimeout)
+	ctx, err := c.AcquireHeavy(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
 	known, consumed, reason := sampleLetters(c, ctx, group, letters)
 	facts, others := letterFacts(letters, known, consumed)
-	call.DropMaskedKeys(ctx, facts, others)
+	masked.DropMaskedKeys(ctx, facts, others)
 	readCtx, stop := context.WithTimeout(c.Ctx, letterReadTimeout)
 	defer stop()
 	propertiesOfLetters(c, readCtx, letters, facts, others, consumed)
@@ -138,7 +140,7 @@ func exactFilter(letters []inspect.DeadLetter, part *compare.Cluster, othersHave
 func sampleLetters(c *call.Call, ctx context.Context, group string, letters []inspect.DeadLetter) (known,
 	others []compare.Consumed, reason string) {
 	if c.TrailOff() {
-		return nil, nil, call.NoTrailText
+		return nil, nil, notrail.NoTrailText
 	}
 	newest, oldest := letters[0].Stored, letters[len(letters)-1].Stored
 	q := comparison{SampleQuery: trail.SampleQuery{Group: group, ToMicros: (newest + 1) * 1000,

@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // A letterPlace identifies a dead letter of one consumer group. The offset is not enough, because it starts from zero again if the
@@ -72,7 +73,7 @@ func (f *LetterQuery) findIDs(c *call.Call) error {
 
 // canFallBackToKeys reports whether a list from the broker can still be filtered by its keys after ResolveID has failed.
 func canFallBackToKeys(err error, field string) bool {
-	p, _ := err.(*call.Problem)
+	p, _ := err.(*problem.Problem)
 	return p != nil && p.Status >= http.StatusInternalServerError && field == ""
 }
 

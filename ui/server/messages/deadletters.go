@@ -17,7 +17,12 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // Limits on dead-letter requests.
@@ -65,7 +70,7 @@ func (f *LetterQuery) Resolve() error {
 
 // Filter returns a function that reports whether a dead letter matches, and is from a topic that a team user sees.
 // team may be nil.
-func (f *LetterQuery) Filter(team *call.TeamScope) func(*inspect.DeadLetter) bool {
+func (f *LetterQuery) Filter(team *teams.TeamScope) func(*inspect.DeadLetter) bool {
 	is := func(wanted, value string) bool { return wanted == "" || wanted == value }
 	id, attempts := string(f.ID), f.Attempts.Or(0)
 	return func(d *inspect.DeadLetter) bool {
@@ -98,7 +103,7 @@ type letterHead struct {
 
 // NewLetterWalk starts at the newest dead letters, or below the offsets in before if it continues
 // an earlier walk.
-func NewLetterWalk(l call.Letters, group string, brokers []string, before map[string]int64) (*letterWalk, error) {
+func NewLetterWalk(l sources.Letters, group string, brokers []string, before map[string]int64) (*letterWalk, error) {
 	w := &letterWalk{chunk: letterChunk, list: func(broker string, from int64, limit int) (inspect.DeadLetterList, error) {
 		return l.DeadLetters(broker, group, from, limit)
 	}}
@@ -123,7 +128,7 @@ func NewLetterWalk(l call.Letters, group string, brokers []string, before map[st
 		w.heads = append(w.heads, h)
 	}
 	if !known {
-		return nil, call.NotFound("no such consumer group", group)
+		return nil, problem.NotFound("no such consumer group", group)
 	}
 	return w, nil
 }
@@ -198,7 +203,7 @@ func ParseCursor(text string) (map[string]int64, error) {
 		at := strings.LastIndexByte(part, ':')
 		n, err := strconv.ParseInt(part[at+1:], 10, 64)
 		if at < 0 || err != nil || n < 0 {
-			return nil, call.BadParam("before", text, "the value of next in an earlier response")
+			return nil, problem.BadParam("before", text, "the value of next in an earlier response")
 		}
 		before[part[:at]] = n
 	}
@@ -262,11 +267,11 @@ func DeadLetterQueue(c *call.Call, in *letterQueueQuery) (*api.DeadLetterQueue, 
 		in.Broker = brokers[0]
 	}
 	if !slices.Contains(brokers, in.Broker) {
-		return nil, call.BadParam("brokerGroup", in.Broker, call.OneOf(brokers...))
+		return nil, problem.BadParam("brokerGroup", in.Broker, problem.OneOf(brokers...))
 	}
 	list, err := o.DeadLetters(in.Broker, in.Group, in.Offset.Or(0), in.MaxResults())
 	if call.ResponseCode(err) == ResponseGroupMissing {
-		return nil, call.NotFound("no such consumer group", in.Group)
+		return nil, problem.NotFound("no such consumer group", in.Group)
 	}
 	if err != nil {
 		return nil, lettersFailed(err)
@@ -291,7 +296,7 @@ func walkLetters(c *call.Call, in *LetterQuery, by call.ByError, before map[stri
 	}
 	o, err := call.RequireOperator(c.Operator)
 	if err == nil && in.Key != "" && in.Topic == "" {
-		err = call.RequireKeys(c.Ctx, letterTopics(c, in.Group)...)
+		err = masked.RequireKeys(c.Ctx, letterTopics(c, in.Group)...)
 	}
 	if err == nil {
 		err = in.findIDs(c)
@@ -311,7 +316,7 @@ func walkLetters(c *call.Call, in *LetterQuery, by call.ByError, before map[stri
 func letterTopics(c *call.Call, group string) (topics []string) {
 	g, _ := c.Broker.InspectGroup(group)
 	for i := range g.Queues {
-		if call.IsUserTopic(g.Queues[i].Topic) {
+		if masked.IsUserTopic(g.Queues[i].Topic) {
 			topics = append(topics, g.Queues[i].Topic)
 		}
 	}
@@ -321,7 +326,7 @@ func letterTopics(c *call.Call, group string) (topics []string) {
 	return topics
 }
 
-func lettersFailed(err error) error { return call.BrokerFailed("cannot read the dead letters", err) }
+func lettersFailed(err error) error { return problem.BrokerFailed("cannot read the dead letters", err) }
 
 // ResendDeadLetters redelivers dead letters one by one and reports the outcome of each.
 func ResendDeadLetters(c *call.Call, in *call.GroupPath, b *api.ResendLetters) (*api.ResentLetters, error) {
@@ -336,7 +341,7 @@ func ResendDeadLetters(c *call.Call, in *call.GroupPath, b *api.ResendLetters) (
 	for _, l := range b.Letters {
 		r := api.ResentLetter{Broker: l.Broker, Offset: l.Offset, Outcome: api.LetterNotTried,
 			Why: fmt.Sprintf("the request timed out after %v", resendTimeout)}
-		switch t := call.TeamOf(ctx); {
+		switch t := teams.TeamOf(ctx); {
 		case ctx.Err() != nil:
 		case t != nil && !t.SeesLetter(c.Operator, group, l):
 			r.Outcome, r.Why = api.LetterRefused, "no such dead letter on this node"
@@ -367,22 +372,22 @@ func MarkDeadLetters(c *call.Call, in *call.GroupPath, b *api.MarkLetters) (*api
 	}
 	for _, l := range letters {
 		if c.Team != nil && !c.Team.SeesLetter(c.Operator, in.Group, l) {
-			return nil, call.NotFound("no such dead letter on this node", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
+			return nil, problem.NotFound("no such dead letter on this node", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
 		}
 	}
 	err := c.Operator.As(c.Actor()).MarkLetters(in.Group, b)
 	c.LogAction("mark dead letters as handled", err, "group", in.Group, "broker", b.Broker, "letters", len(letters))
-	return call.ChangedGroups([]string{b.Broker}, err)
+	return problem.ChangedGroups([]string{b.Broker}, err)
 }
 
 func checkLetters(c *call.Call, letters []api.LetterRef) error {
 	brokers := call.BrokerGroups(c.Broker)
 	for _, l := range letters {
 		if !slices.Contains(brokers, l.Broker) {
-			return call.BadParam("broker", l.Broker, call.OneOf(brokers...))
+			return problem.BadParam("broker", l.Broker, problem.OneOf(brokers...))
 		}
 		if l.Offset < 0 {
-			return call.BadParam("offset", strconv.FormatInt(l.Offset, 10), "0 or greater")
+			return problem.BadParam("offset", strconv.FormatInt(l.Offset, 10), "0 or greater")
 		}
 	}
 	return nil
@@ -406,10 +411,10 @@ func ResendChangedLetter(c *call.Call, in *call.GroupPath, b *api.ResendChanged)
 		case "base64":
 			change.Body, err = base64.StdEncoding.DecodeString(*b.Body)
 			if err != nil {
-				return nil, call.BadParam("body", *b.Body, "valid base64, because bodyEncoding is base64")
+				return nil, problem.BadParam("body", *b.Body, "valid base64, because bodyEncoding is base64")
 			}
 		default:
-			return nil, call.BadParam("bodyEncoding", b.Encoding, "one of text, base64")
+			return nil, problem.BadParam("bodyEncoding", b.Encoding, "one of text, base64")
 		}
 	}
 	r := resendOne(l, c.Operator, group, change, b.Again, c.Actor())
@@ -422,7 +427,7 @@ func ResendChangedLetter(c *call.Call, in *call.GroupPath, b *api.ResendChanged)
 // mayEditLetter returns an error unless the user may send to a dead letter's original topic, because consumers see the
 // edited copy as a message of that topic.
 func mayEditLetter(c *call.Call, group string, l api.LetterRef) error {
-	if c.User == nil && len(call.MaskOf(c.Ctx)) == 0 {
+	if c.User == nil && len(masked.MaskOf(c.Ctx)) == 0 {
 		return nil
 	}
 	list, err := c.Operator.DeadLetters(l.Broker, group, l.Offset, 1)
@@ -433,14 +438,14 @@ func mayEditLetter(c *call.Call, group string, l api.LetterRef) error {
 	// the requested one but this node has not applied it yet.
 	t := c.Team
 	if len(list.Letters) == 0 || list.Letters[0].Offset != l.Offset || t != nil && !t.SeesTopic(list.Letters[0].Topic) {
-		return call.NotFound("no such dead letter on this node", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
+		return problem.NotFound("no such dead letter on this node", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
 	}
 	// An edit of the masked copy would replace the real values with the mask.
 	return cmp.Or(c.MaySend(list.Letters[0].Topic),
-		call.RequireUnmasked(c.Ctx, list.Letters[0].Topic, "editing a dead letter"))
+		masked.RequireUnmasked(c.Ctx, list.Letters[0].Topic, "editing a dead letter"))
 }
 
-func resendOne(l api.LetterRef, to call.Letters, group string, change *inspect.LetterChange, again bool,
+func resendOne(l api.LetterRef, to sources.Letters, group string, change *inspect.LetterChange, again bool,
 	by string) api.ResentLetter {
 	r, err := to.Resend(group, l, change, again, by)
 	out := api.ResentLetter{Broker: l.Broker, Offset: l.Offset, Outcome: r.Outcome, At: r.At, Topic: r.Topic,
@@ -448,7 +453,7 @@ func resendOne(l api.LetterRef, to call.Letters, group string, change *inspect.L
 	if err == nil {
 		return out
 	}
-	out.Outcome, out.Why = api.LetterUnknown, call.Clip(err.Error())
+	out.Outcome, out.Why = api.LetterUnknown, problem.Clip(err.Error())
 	if call.ResponseCode(err) != 0 {
 		out.Outcome = api.LetterRefused
 	}
@@ -457,12 +462,12 @@ func resendOne(l api.LetterRef, to call.Letters, group string, change *inspect.L
 
 // auditResent records the result for each dead letter.
 func auditResent(c *call.Call, letters ...api.ResentLetter) {
-	r := call.AuditRecord(c)
+	r := audited.AuditRecord(c.Request)
 	for _, l := range letters {
 		if l.Outcome == "resent" {
 			r.Changes = append(r.Changes, audit.Change{Name: fmt.Sprintf("%s offset %d", l.Broker, l.Offset), After: l.Outcome})
 		} else {
-			call.AuditFailure(r, l.Outcome == api.LetterUnknown, cmp.Or(l.Why, "a dead letter was not resent: "+l.Outcome))
+			audited.AuditFailure(r, l.Outcome == api.LetterUnknown, cmp.Or(l.Why, "a dead letter was not resent: "+l.Outcome))
 		}
 	}
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail/attempts"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 // This file counts by error the messages that are not dead letters: those that a group has retried, and those that it has acknowledged.
@@ -78,12 +81,12 @@ func countErrors(c *call.Call, q trail.AttemptQuery, within *KeyRange, selected 
 	if out.Recorded = c.Trail.HasReports(c.Ctx); !out.Recorded {
 		return &out, nil
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
 	q.Failed, q.FromMicros, q.ToMicros, q.Limit = true, out.FromMicros, out.ToMicros+time.Minute.Microseconds(), maxCountedMessages+1
-	if topics := letterTopics(c, q.Group); call.IsUserTopic(topics[0]) {
+	if topics := letterTopics(c, q.Group); masked.IsUserTopic(topics[0]) {
 		q.Topics = topics
 	}
 	ids, err := c.Trail.Reported(ctx, q)
@@ -91,8 +94,8 @@ func countErrors(c *call.Call, q trail.AttemptQuery, within *KeyRange, selected 
 		err = tallyErrors(c, ctx, &out, q.Group, ids, selected)
 	}
 	if err != nil {
-		return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the errors that handlers have reported",
-			Detail: call.Clip(trail.ErrorText(err)), Next: "try again", Cause: err}
+		return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the errors that handlers have reported",
+			Detail: problem.Clip(trail.ErrorText(err)), Next: "try again", Cause: err}
 	}
 	return &out, nil
 }
@@ -123,7 +126,7 @@ func tallyErrors(c *call.Call, ctx context.Context, out *api.RetriedErrors, grou
 			return err
 		}
 		for _, id := range chunk {
-			byError.add(call.Only(found[id], func(a *trail.Attempt) bool { return call.CanRead(ctx, a.Topic) }), group, selected)
+			byError.add(teams.Only(found[id], func(a *trail.Attempt) bool { return masked.CanRead(ctx, a.Topic) }), group, selected)
 		}
 	}
 	all := slices.SortedFunc(maps.Values(byError), func(a, b api.RetriedError) int {

@@ -9,6 +9,9 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // Limits of an export. An export that reaches one reports that in its last record.
@@ -30,7 +33,7 @@ type letterExport struct {
 func ExportDeadLetters(c *call.Call, in *letterExport, file *call.Download) error {
 	bodies, lifecycles := in.Bodies == "1" || in.Format == "json", in.Stories == "1"
 	if lifecycles && in.Format != "jsonl" {
-		return call.BadParam("stories", "1", "format to be jsonl")
+		return problem.BadParam("stories", "1", "format to be jsonl")
 	}
 	w, err := walkLetters(c, &in.LetterQuery, in.ByError, nil)
 	if err != nil {
@@ -43,7 +46,7 @@ func ExportDeadLetters(c *call.Call, in *letterExport, file *call.Download) erro
 		labels := c.NewLabeler(call.ExportLabelTime)
 		e.label = func(ctx context.Context, d *inspect.DeadLetter) { labelLetter(ctx, labels, d) }
 	}
-	if groups := call.OmittedGroups(c.Omitted); groups != "" {
+	if groups := sources.OmittedGroups(c.Omitted); groups != "" {
 		e.omits = "this node reaches no replica of " + groups + "; see contrail cluster status"
 	}
 	if bodies {
@@ -95,7 +98,7 @@ func (e *Export) Run(ctx context.Context) error {
 	for n := 0; ; {
 		d, ok, err := e.Walk.Next()
 		if err != nil {
-			return e.finish(fmt.Sprintf("truncated after %d dead letters: cannot read the next one: %s", n, call.Clip(err.Error())))
+			return e.finish(fmt.Sprintf("truncated after %d dead letters: cannot read the next one: %s", n, problem.Clip(err.Error())))
 		}
 		if !ok {
 			return e.finish(e.omits)
@@ -109,14 +112,14 @@ func (e *Export) Run(ctx context.Context) error {
 		if e.label != nil {
 			e.label(ctx, &d)
 		}
-		d = call.Redacted(ctx, d)
+		d = masked.Redacted(ctx, d)
 		l := exported{DeadLetter: &d}
 		if e.body != nil {
 			l.stored = e.body(ctx, &d)
 		}
 		if e.lifecycle != nil {
 			if l.lifecycle = e.lifecycle(ctx, &d); l.lifecycle != nil {
-				l.lifecycle = call.Redacted(ctx, l.lifecycle)
+				l.lifecycle = masked.Redacted(ctx, l.lifecycle)
 			}
 		}
 		if err := e.write(&l); err != nil {
@@ -138,8 +141,8 @@ func (e *Export) limitReached(ctx context.Context, n int) string {
 		return fmt.Sprintf("truncated at the limit of %d dead letters; %d are stored", n, e.Walk.total)
 	case e.written >= e.MaxBytes:
 		return fmt.Sprintf("truncated after %d dead letters: the file reached its limit of %d bytes", n, e.MaxBytes)
-	case errors.Is(context.Cause(ctx), call.ErrSignedOut):
-		return fmt.Sprintf("truncated after %d dead letters: %v", n, call.ErrSignedOut)
+	case errors.Is(context.Cause(ctx), sources.ErrSignedOut):
+		return fmt.Sprintf("truncated after %d dead letters: %v", n, sources.ErrSignedOut)
 	case ctx.Err() != nil:
 		return fmt.Sprintf("truncated after %d dead letters: the export timed out after %v", n, call.LabeledExportTimeout)
 	}

@@ -13,6 +13,8 @@ import (
 	"github.com/contrailmq/contrail/ui/bodies"
 	"github.com/contrailmq/contrail/ui/masking"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
 
@@ -303,9 +305,9 @@ func letterLifecycle(c *call.Call, ctx context.Context, d *inspect.DeadLetter) a
 	}
 	l, err := c.Trail.Lifecycle(ctx, id)
 	if err != nil {
-		return map[string]string{"answer": "failed", "reason": call.Clip(err.Error())}
+		return map[string]string{"answer": "failed", "reason": problem.Clip(err.Error())}
 	}
-	call.HideCopies(ctx, &l)
+	masked.HideCopies(ctx, &l)
 	return l
 }
 

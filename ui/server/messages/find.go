@@ -11,6 +11,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 const (
@@ -25,9 +28,9 @@ type findQuery struct {
 // Find searches keys, tags and errors for a substring.
 func Find(c *call.Call, in *findQuery) (*api.Found, error) {
 	if utf8.RuneCountInString(in.What) < MinFindLength {
-		return nil, call.BadParam("what", in.What, fmt.Sprintf("at least %d characters of a key, a tag or an error", MinFindLength))
+		return nil, problem.BadParam("what", in.What, fmt.Sprintf("at least %d characters of a key, a tag or an error", MinFindLength))
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +51,7 @@ func findIDs(c *call.Call, ctx context.Context, text string) (found []api.FoundI
 	c.AuditIDSearch("", "")
 	q := trail.Query{Key: text, Field: trail.AnyField, Buckets: -1}
 	q.FromMicros, q.ToMicros, _ = new(KeyRange).Bounds(c)
-	m, _ := call.VisibleTrail{Reader: c.Trail}.Search(trail.WithoutWaiting(ctx), q)
+	m, _ := masked.VisibleTrail{Reader: c.Trail}.Search(trail.WithoutWaiting(ctx), q)
 	for i := range m.Messages {
 		newest := &m.Messages[i]
 		for _, field := range idmatch.FieldsOf(newest, text, c.Trail.IDHasher()) {
@@ -75,18 +78,18 @@ func find(c *call.Call, ctx context.Context, text string, withErrors bool) api.F
 	out := api.Found{What: text, FromMicros: now.Add(-partialKeyRange).UnixMicro(), ToMicros: now.UnixMicro()}
 	found, err := c.Trail.Find(ctx, trail.FindQuery{Text: text, FromMicros: out.FromMicros, ToMicros: out.ToMicros, Limit: maxFindResults,
 		Errors: withErrors})
-	out.Keys = slices.DeleteFunc(found.Keys, func(k trail.FoundKey) bool { return !call.CanRead(ctx, k.Topic) })
-	out.Tags = slices.DeleteFunc(found.Tags, func(t trail.FoundTag) bool { return !call.CanRead(ctx, t.Topic) })
-	readable := call.Only(found.Errors, func(e *trail.FoundError) bool { return call.CanRead(ctx, e.Topic) })
+	out.Keys = slices.DeleteFunc(found.Keys, func(k trail.FoundKey) bool { return !masked.CanRead(ctx, k.Topic) })
+	out.Tags = slices.DeleteFunc(found.Tags, func(t trail.FoundTag) bool { return !masked.CanRead(ctx, t.Topic) })
+	readable := teams.Only(found.Errors, func(e *trail.FoundError) bool { return masked.CanRead(ctx, e.Topic) })
 	out.Errors, out.MoreErrors = readable[:min(len(readable), maxFindResults)], len(readable) > maxFindResults
-	if call.ReadsAll(ctx) { // guessed keys are derived from the keys of all topics
+	if masked.ReadsAll(ctx) { // guessed keys are derived from the keys of all topics
 		out.Guessed = found.Guessed
 	}
 	out.Coverage = c.Trail.Coverage(ctx, out.FromMicros, out.ToMicros)
-	call.AddMaskedGap(ctx, &out.Coverage)
-	out.Answer, out.Reason = call.AnswerOf(len(out.Keys)+len(out.Tags)+len(out.Errors), out.Coverage.Complete(), err)
-	if out.Answer == trail.Nothing && !call.ReadsAll(ctx) {
-		out.Reason = call.PartlySearched
+	masked.AddMaskedGap(ctx, &out.Coverage)
+	out.Answer, out.Reason = problem.AnswerOf(len(out.Keys)+len(out.Tags)+len(out.Errors), out.Coverage.Complete(), err)
+	if out.Answer == trail.Nothing && !masked.ReadsAll(ctx) {
+		out.Reason = masked.PartlySearched
 	}
 	return out
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // ReadValue sets the key of a stop that is a business ID from the log. It leaves the key empty if the log no longer has the message.
@@ -22,7 +23,7 @@ func (s *Stopped) ReadValue(stop *flows.Stop) error {
 	if errors.Is(err, call.ErrIDExpired) {
 		s.expired++
 	} else if err != nil {
-		return &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the business IDs from the log", Detail: call.Clip(err.Error()),
+		return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the business IDs from the log", Detail: problem.Clip(err.Error()),
 			Next: "try again, or check the broker groups in the cluster's status", Cause: err}
 	}
 	stop.Key = value

@@ -16,6 +16,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // stoppedTimeout keeps a list that is not a job within the 60-second timeout that is common in proxies.
@@ -32,7 +35,7 @@ func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
 	if err := checkSteps(c, start); err != nil {
 		return nil, err
 	}
-	ctx, err := c.AcquireHeavy(call.RequestTimeout)
+	ctx, err := c.AcquireHeavy(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +59,7 @@ func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
 		}
 	}
 	if len(out.Funnels) == 0 {
-		if err := call.RequireKeys(ctx, start.Topic); err != nil {
+		if err := masked.RequireKeys(ctx, start.Topic); err != nil {
 			return nil, err
 		}
 		out.Obstacle = s.Obstacle(start.Topic)
@@ -82,7 +85,7 @@ func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
 	note(sampled, "read-sampled")
 	note(!s.Whole, "read-windows", "limit", flows.MaxScanned)
 	note(s.TopicsLeftOut > 0, "read-topics", "topics", s.TopicsLeftOut)
-	note(slices.ContainsFunc(c.TrailScope.HiddenKeys, func(t string) bool { return call.CanRead(ctx, t) }), "read-masked")
+	note(slices.ContainsFunc(c.TrailScope.HiddenKeys, func(t string) bool { return masked.CanRead(ctx, t) }), "read-masked")
 	return out, nil
 }
 
@@ -97,7 +100,7 @@ func gapNotes(c *trail.Coverage) []api.FlowNote {
 // checkSteps returns an error unless the user can follow keys in the steps. A step without a topic is ignored.
 func checkSteps(c *call.Call, steps ...trail.FlowStep) error {
 	if c.TrailOff() {
-		return &call.Problem{Status: http.StatusServiceUnavailable, Title: "flows need the trail", Detail: call.NoTrailText,
+		return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "flows need the trail", Detail: notrail.NoTrailText,
 			Next: "enable it with trail.engine"}
 	}
 	for _, step := range steps {
@@ -105,7 +108,7 @@ func checkSteps(c *call.Call, steps ...trail.FlowStep) error {
 			continue
 		}
 		if _, ok := c.Broker.InspectTopic(step.Topic); !ok {
-			return call.NotFound("no such topic", step.Topic)
+			return problem.NotFound("no such topic", step.Topic)
 		}
 		if err := c.MayReadNamed(step.Topic); err != nil {
 			return err
@@ -117,7 +120,7 @@ func checkSteps(c *call.Call, steps ...trail.FlowStep) error {
 // survey discovers the links among the topics that the user may read. topic and traffic are optional.
 func survey(ctx context.Context, c *call.Call, in *call.TimeRange, topic string, traffic *trail.Traffic) (*flows.Survey, error) {
 	return flows.Read(ctx, c.Trail, flows.Query{FromMicros: in.FromMicros, ToMicros: in.ToMicros, NowMicros: time.Now().UnixMicro(),
-		Topic: topic, Traffic: traffic, Includes: func(topic string) bool { return call.CanRead(ctx, topic) }})
+		Topic: topic, Traffic: traffic, Includes: func(topic string) bool { return masked.CanRead(ctx, topic) }})
 }
 
 func judgeOf(c *call.Call) flows.Judge {
@@ -125,7 +128,7 @@ func judgeOf(c *call.Call) flows.Judge {
 }
 
 func flowFailed(ctx context.Context, err error) error {
-	p := &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail", Detail: call.Clip(trail.ErrorText(err)),
+	p := &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail", Detail: problem.Clip(trail.ErrorText(err)),
 		Next: "try again, or check the trail in the cluster's status", Cause: err}
 	switch {
 	case errors.Is(err, trail.ErrTimedOut) || errors.Is(ctx.Err(), context.DeadlineExceeded):
@@ -173,13 +176,13 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 		return out, err
 	}
 	if from.Topic == to.Topic && (from.Tag == to.Tag || from.Tag == "" || to.Tag == "") {
-		return out, call.BadParam("next", in.Next, "another topic, or another tag than that of the earlier step")
+		return out, problem.BadParam("next", in.Next, "another topic, or another tag than that of the earlier step")
 	}
 	if reason != "" && !slices.Contains(flows.Reasons, reason) {
-		return out, call.BadParam("reason", in.Reason, call.OneOf(flows.Reasons...))
+		return out, problem.BadParam("reason", in.Reason, problem.OneOf(flows.Reasons...))
 	}
 	if _, ok := c.Broker.InspectGroup(in.Group); in.Group != "" && !ok {
-		return out, call.NotFound("no such consumer group", in.Group)
+		return out, problem.NotFound("no such consumer group", in.Group)
 	}
 	if out.Ctx, err = c.AcquireJob(timeout); err != nil {
 		return out, err
@@ -189,13 +192,13 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 	}
 	link := out.Survey.LinkBetween(from, to)
 	if !link.ByTrace {
-		if err := call.RequireKeys(c.Ctx, from.Topic, to.Topic); err != nil {
+		if err := masked.RequireKeys(c.Ctx, from.Topic, to.Topic); err != nil {
 			return out, err
 		}
 	}
 	if link.Reused {
-		return out, &call.Problem{Status: http.StatusUnprocessableEntity, Title: "the keys do not identify single cases",
-			Detail: "the keys of " + call.Clip(from.String()) + " are reused, or are of several kinds that look alike",
+		return out, &problem.Problem{Status: http.StatusUnprocessableEntity, Title: "the keys do not identify single cases",
+			Detail: "the keys of " + problem.Clip(from.String()) + " are reused, or are of several kinds that look alike",
 			Next:   "use a unique key with a distinct prefix, such as order-8841"}
 	}
 	if in.Group != "" && in.Group != link.Group {
@@ -229,15 +232,15 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 }
 
 // noKeyArrived returns the error for a step that none of the sampled keys has taken.
-func noKeyArrived(l catalog.Locale, coverage *trail.Coverage, keys int, from, to trail.FlowStep) *call.Problem {
-	earlier, later := call.Clip(from.String()), call.Clip(to.String())
+func noKeyArrived(l catalog.Locale, coverage *trail.Coverage, keys int, from, to trail.FlowStep) *problem.Problem {
+	earlier, later := problem.Clip(from.String()), problem.Clip(to.String())
 	if complete := coverage.AllMessages(); !complete.Holds() {
 		detail := api.NewFlowGapNote("step-unknown.detail", complete.Gap(), "from", earlier, "step", later)
 		detail.Localize(l)
-		return &call.Problem{Status: http.StatusUnprocessableEntity, Title: flows.Section.Text(l, "step-unknown", nil),
+		return &problem.Problem{Status: http.StatusUnprocessableEntity, Title: flows.Section.Text(l, "step-unknown", nil),
 			Detail: detail.Text, Next: flows.Section.Text(l, "step-unknown.next", nil)}
 	}
-	return &call.Problem{Status: http.StatusUnprocessableEntity, Title: "no key has taken this step",
+	return &problem.Problem{Status: http.StatusUnprocessableEntity, Title: "no key has taken this step",
 		Detail: fmt.Sprintf("none of the %d sampled keys of %s has reached %s in this time range", keys, earlier, later),
 		Next:   "check the topics and the tags, or start the range at a time when the step worked"}
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail/attempts"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // This file adds the reports of applications to dead letters and comparisons.
@@ -55,7 +57,7 @@ type letterErrors struct {
 // without the trail.
 func (x *letterErrors) add(letters []inspect.DeadLetter) error {
 	if x.reports == nil && x.required {
-		return &call.Problem{Status: http.StatusConflict, Title: "the dead letters' errors are unknown",
+		return &problem.Problem{Status: http.StatusConflict, Title: "the dead letters' errors are unknown",
 			Detail: "the trail is unavailable, or has no reports of applications", Next: "remove the filter by error"}
 	}
 	if x.reports == nil || x.failure != "" {
@@ -71,11 +73,11 @@ func (x *letterErrors) add(letters []inspect.DeadLetter) error {
 	if err != nil && x.required {
 		return err
 	} else if err != nil {
-		x.failure = "cannot read the errors that handlers have reported: " + call.Clip(trail.ErrorText(err))
+		x.failure = "cannot read the errors that handlers have reported: " + problem.Clip(trail.ErrorText(err))
 	}
 	for i := len(letters) - 1; i >= 0; i-- {
 		d := &letters[i]
-		if a := attempts.LastFailure(found[ids[i]], d.Group, d.Stored*1000); a != nil && call.CanRead(ctx, a.Topic) {
+		if a := attempts.LastFailure(found[ids[i]], d.Group, d.Stored*1000); a != nil && masked.CanRead(ctx, a.Topic) {
 			d.ErrorID, d.Error, d.Application = a.Errors[0].ID, a.Describe(&a.Errors[0]), a.Application()
 			x.examples[d.ErrorID] = cmp.Or(x.examples[d.ErrorID], a)
 		}

@@ -18,6 +18,9 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/consumption"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // Limits of a key journey: stored copies read, messages whose lifecycle is looked up, concurrent
@@ -85,7 +88,7 @@ func (in *journeyQuery) follow(c *call.Call, q trail.Query, withForms bool) (_ *
 	if err != nil {
 		return nil, err
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +181,7 @@ func polledJourneyOf(c *call.Call, ctx context.Context, q trail.Query, withForms
 		}
 	}
 	out.Lifecycles = addVerdicts(c, ctx, j.Stops, copies)
-	out.FieldNotes = journey.DescribeFields(call.Clip(q.Key), out.Fields)
+	out.FieldNotes = journey.DescribeFields(problem.Clip(q.Key), out.Fields)
 	if shared { // the messages are unrelated, so notes about their order or duplicates would be wrong
 		out.Stops, out.Notes, out.Summary, out.More = j.Stops, j.Notes, j.SharedSummary(out.Fields), true
 		return out
@@ -201,13 +204,13 @@ func rejectedSends(c *call.Call, ctx context.Context, key string, j *api.KeyJour
 	}
 	rejected, err := c.Trail.RefusedMessages(ctx, key, j.FromMicros, j.ToMicros, journeyRejections)
 	if err != nil {
-		j.Answer, j.Reason = trail.Failed, call.Clip(trail.ErrorText(err))
+		j.Answer, j.Reason = trail.Failed, problem.Clip(trail.ErrorText(err))
 		j.Coverage.Add(trail.Gap{Code: trail.GapFailed, Source: trail.SourceJournal, Reason: j.Reason})
 	} else if len(rejected) == journeyRejections {
 		j.Coverage.Add(trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal,
 			FromMicros: j.FromMicros, ToMicros: rejected[0].AtMicros})
 	}
-	return slices.DeleteFunc(rejected, func(e trail.Event) bool { return !call.CanRead(ctx, e.Topic) })
+	return slices.DeleteFunc(rejected, func(e trail.Event) bool { return !masked.CanRead(ctx, e.Topic) })
 }
 
 // addUnindexed adds the ranges in which business IDs could not be searched. If the value was found, it ignores those that ended
@@ -230,7 +233,7 @@ func addUnindexed(c *call.Call, ctx context.Context, j *api.KeyJourney) {
 
 // knownTopics inspects each topic once, so that the cost of a journey does not depend on the number of other topics.
 type knownTopics struct {
-	broker call.Broker
+	broker sources.Broker
 	byName map[string]inspect.Topic // the zero value for a missing topic
 }
 
@@ -262,7 +265,7 @@ func (k knownTopics) ofStops(stops []journey.Stop) []inspect.Topic {
 // near the start of the range may have been sent before too, and after a slow search the trail may have newer copies.
 func hasAllCopies(c *call.Call, ctx context.Context, m *trail.Matches, from int64) bool {
 	began, _ := trail.Began(ctx)
-	return m.Next == "" && call.ReadsAll(ctx) && len(c.TrailScope.HiddenKeys) == 0 && time.Since(began) < maxCopiesAge &&
+	return m.Next == "" && masked.ReadsAll(ctx) && len(c.TrailScope.HiddenKeys) == 0 && time.Since(began) < maxCopiesAge &&
 		!slices.ContainsFunc(m.Messages, func(m trail.Message) bool { return m.AppendedMicros < from+trail.NearbyRepeats.Microseconds() })
 }
 

@@ -8,7 +8,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/tracing/trail"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // formsTimeout limits the search for a value's other forms, which must not hold up its own messages for long.
@@ -51,7 +52,7 @@ func (s journeySearch) searchOtherForms(ctx context.Context, q trail.Query, own 
 			s.c.AuditIDSearch("", "")
 		}
 		out.copies = append(out.copies, r.Copies...)
-		out.labels = append(out.labels, journey.OtherForm{ID: r.Copies[0].ID, Topic: r.Topic, Value: call.Clip(r.Text), Field: r.Field, Via: r.Via.Topic})
+		out.labels = append(out.labels, journey.OtherForm{ID: r.Copies[0].ID, Topic: r.Topic, Value: problem.Clip(r.Text), Field: r.Field, Via: r.Via.Topic})
 	}
 	out.isIncomplete = err != nil
 	return out
@@ -59,7 +60,7 @@ func (s journeySearch) searchOtherForms(ctx context.Context, q trail.Query, own 
 
 // linksOf returns the links that apply to a value's messages. It discovers them only if the watcher does not know.
 func (s journeySearch) linksOf(ctx context.Context, value string, own []trail.Message) ([]*flows.Link, error) {
-	canRead, first := func(topic string) bool { return call.CanRead(ctx, topic) }, &own[len(own)-1]
+	canRead, first := func(topic string) bool { return masked.CanRead(ctx, topic) }, &own[len(own)-1]
 	if s.c.Flows != nil {
 		if links, isKnown := s.c.Flows().LinksFor(first, canRead); isKnown {
 			return links, nil

@@ -9,6 +9,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // maxSearchedFields limits the searches for a value that has more copies than one search returns.
@@ -22,9 +24,9 @@ type journeySearch struct {
 
 // search returns the copies that q selects, without client-side trace messages, which carry the same keys.
 func (s journeySearch) search(ctx context.Context, q trail.Query) trail.Matches {
-	m, err := call.VisibleTrail{Reader: s.c.Trail}.Search(ctx, q)
+	m, err := masked.VisibleTrail{Reader: s.c.Trail}.Search(ctx, q)
 	if err != nil {
-		m = trail.FailedMatches(call.Clip(err.Error()))
+		m = trail.FailedMatches(problem.Clip(err.Error()))
 	}
 	keep(&m, slices.DeleteFunc(m.Messages, func(c trail.Message) bool { return s.known.get(c.UserTopic()).System }))
 	return m
@@ -51,7 +53,7 @@ func (s journeySearch) searchWithIDs(ctx context.Context, q trail.Query, name st
 	hasher := s.c.Trail.IDHasher()
 	if m.Next == "" {
 		if _, err := s.c.RestoreIDs(ctx, m.Messages, q.Key, name); err != nil {
-			return trail.FailedMatches(call.Clip(err.Error())), nil
+			return trail.FailedMatches(problem.Clip(err.Error())), nil
 		}
 		fields = journey.ChooseFields(q.Key, name, journey.CountByField(m.Messages, q.Key, hasher))
 		keep(&m, idmatch.Select(m.Messages, q.Key, journey.ShownFields(fields), hasher))
@@ -61,12 +63,12 @@ func (s journeySearch) searchWithIDs(ctx context.Context, q trail.Query, name st
 	// The newest copies may all be those of a busy shop or user, and hide an order with the same number.
 	counts, err := s.c.Trail.CountByField(ctx, q)
 	if err != nil {
-		return trail.FailedMatches(call.Clip(trail.ErrorText(err))), nil
+		return trail.FailedMatches(problem.Clip(trail.ErrorText(err))), nil
 	}
 	q.Field = ""
 	byKey := s.search(trail.WithoutWaiting(ctx), q)
 	if _, err := s.c.RestoreIDs(ctx, byKey.Messages, q.Key, name); err != nil {
-		return trail.FailedMatches(call.Clip(err.Error())), nil
+		return trail.FailedMatches(problem.Clip(err.Error())), nil
 	}
 	fields = journey.ChooseFields(q.Key, name, append(counts, journey.CountByField(byKey.Messages, q.Key, hasher)...))
 	shown := journey.ShownFields(fields)

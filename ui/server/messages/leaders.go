@@ -8,6 +8,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // maxLeaders limits the leaders listed in a lifecycle. The oldest are kept, because they cover the
@@ -23,7 +24,7 @@ func addLeaders(c *call.Call, ctx context.Context, out *api.MessageLife) {
 	from, to := lifecycleRange(out)
 	all, err := c.Trail.Leaders(ctx, out.Life.Messages[0].Broker, from, to)
 	if err != nil {
-		out.LeadersReason = call.Clip(err.Error())
+		out.LeadersReason = problem.Clip(err.Error())
 		return
 	}
 	var list []trail.Leadership

@@ -14,7 +14,12 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // maxVerdictGroups limits the consumer groups for which a message gets a verdict.
@@ -23,13 +28,13 @@ const maxVerdictGroups = 200
 // Message returns a message's lifecycle, which combines the trail's records with the current state
 // of the log and the consumer groups.
 func Message(c *call.Call, in *call.MessagePath) (*api.MessageLife, error) {
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
 	life := Lifecycle(c, trail.AllowPartial(ctx), string(in.ID))
-	if life.Life.Reason == call.MessageHidden {
-		return nil, call.MayNotRead(call.MessageHidden)
+	if life.Life.Reason == masked.MessageHidden {
+		return nil, call.MayNotRead(masked.MessageHidden)
 	}
 	if len(life.Life.Messages) == 0 {
 		c.QualifyAbsence(life.Life.Answer, &life.Life.Reason)
@@ -55,7 +60,7 @@ func whyUnknownOffsetID(c *call.Call, ctx context.Context, id string, node *insp
 		return "no stored message has this offset message ID; RocketMQ's tools put the leader's present address into the ID, " +
 			"so if one of them showed it for this cluster, look up " + strings.Join(others, " or ")
 	}
-	if host, ok := call.ForeignHost(id, node); ok {
+	if host, ok := fromlog.ForeignHost(id, node); ok {
 		return "this offset message ID belongs to broker " + host + ", not to " + node.StoreHost + "; use that broker's console"
 	}
 	return ""
@@ -66,18 +71,18 @@ func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) a
 	node := c.Broker.InspectNode()
 	out := api.MessageLife{Life: life, Now: time.Now().UnixMilli()}
 	if v, ok := c.Store.Stored(ctx, id, out.Life.Messages); ok {
-		m := call.FromLog(v, node)
+		m := fromlog.FromLog(v, node)
 		if m.Broker == "" {
 			m.Broker = c.Store.BrokerOf(v, &node)
 		}
-		if call.CanSee(ctx, &m) {
+		if masked.CanSee(ctx, &m) {
 			out.Stored = &m
 		}
 		if len(out.Life.Messages) == 0 {
 			rebuild(&out, m)
 		}
 	}
-	if call.HideCopies(ctx, &out.Life) {
+	if masked.HideCopies(ctx, &out.Life) {
 		return api.MessageLife{Life: out.Life, Now: out.Now}
 	}
 	if len(out.Life.Messages) == 0 {
@@ -107,12 +112,12 @@ func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) a
 	out.Expected, out.Recorded = steps(&out)
 	out.Records = api.Records(&out.Life, node.StoreHost)
 	if out.Life.Messages[0].TraceIn != "" {
-		out.TraceURL = strings.ReplaceAll(c.TraceURL, call.TracePlaceholder, out.Life.TraceID)
+		out.TraceURL = strings.ReplaceAll(c.TraceURL, sources.TracePlaceholder, out.Life.TraceID)
 	}
 	for i := range out.Life.Attempts {
 		a := &out.Life.Attempts[i]
 		if !a.WithoutSpan { // otherwise no tool has the trace
-			a.TraceURL = strings.ReplaceAll(c.TraceURL, call.TracePlaceholder, a.TraceID)
+			a.TraceURL = strings.ReplaceAll(c.TraceURL, sources.TracePlaceholder, a.TraceID)
 		}
 		for k := range a.Errors {
 			a.Errors[k].MarkLibraries()
@@ -135,7 +140,7 @@ func notableEvents(l *trail.Lifecycle) []trail.Event {
 			others = append(others, e)
 		}
 	}
-	all := append(call.NotableEvents(others, call.MaxEventsRead), deletions...)
+	all := append(cached.NotableEvents(others, cached.MaxEventsRead), deletions...)
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b trail.Event) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
 	return all
@@ -146,7 +151,7 @@ func notableEvents(l *trail.Lifecycle) []trail.Event {
 func recorded(c *call.Call, ctx context.Context, id string) trail.Lifecycle {
 	life, err := c.Trail.Lifecycle(ctx, id)
 	if err != nil {
-		return trail.FailedLifecycle(call.Clip(err.Error()))
+		return trail.FailedLifecycle(problem.Clip(err.Error()))
 	}
 	return life
 }
@@ -234,7 +239,7 @@ func formerReaders(c *call.Call, ctx context.Context, life *trail.Lifecycle) map
 // wouldFindGroup reports whether a lookup would have found a group if it existed.
 func wouldFindGroup(c *call.Call, name string) bool {
 	visible := c.Team == nil || c.Team.SeesGroup(name)
-	return visible && call.OmittedGroups(c.Omitted) == ""
+	return visible && sources.OmittedGroups(c.Omitted) == ""
 }
 
 // rejectionAge is how recent a rejected request must be to explain why a queue is not read. Clients retry every few
@@ -325,8 +330,8 @@ func inRange(at *verdict.Location, broker, topic string, queue int32, from, to i
 // gone returns the error for a message that is not in the log: 410 if the trail shows that it once
 // was, and 404 otherwise.
 func gone(c *call.Call, id string, life *trail.Lifecycle) error {
-	p := &call.Problem{Status: http.StatusNotFound, Title: "the message is not in the broker's log",
-		Detail: "ID \"" + call.Clip(id) + "\"", Next: strings.TrimSuffix("check the ID; "+c.MaybeOnApache(), "; ")}
+	p := &problem.Problem{Status: http.StatusNotFound, Title: "the message is not in the broker's log",
+		Detail: "ID \"" + problem.Clip(id) + "\"", Next: strings.TrimSuffix("check the ID; "+c.MaybeOnApache(), "; ")}
 	if len(life.Messages) > 0 {
 		cause := "retention has deleted the body"
 		if life.DeletedMicros(&life.Messages[0]) != 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 const maxRefIDBytes = 512
@@ -15,10 +16,10 @@ const maxRefIDBytes = 512
 func checkRefs(in *api.MessageRefs) error {
 	for _, ref := range in.Messages {
 		if ref.ID == "" || len(ref.ID) > maxRefIDBytes {
-			return call.BadParam("id", ref.ID, "a message ID of 1 to "+call.Itoa(maxRefIDBytes)+" bytes")
+			return problem.BadParam("id", ref.ID, "a message ID of 1 to "+call.Itoa(maxRefIDBytes)+" bytes")
 		}
 		if ref.Position < 0 {
-			return call.BadParam("position", call.Itoa(int(ref.Position)), "0 or greater")
+			return problem.BadParam("position", call.Itoa(int(ref.Position)), "0 or greater")
 		}
 	}
 	return call.CheckCount("messages", len(in.Messages), trail.MaxLifecycles)
@@ -29,7 +30,7 @@ func Outcomes(c *call.Call, _ *call.None, in *api.MessageRefs) (*api.MessageOutc
 	if err := checkRefs(in); err != nil {
 		return nil, err
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}

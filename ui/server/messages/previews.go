@@ -9,6 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/masking"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
 )
 
@@ -18,7 +19,7 @@ func Previews(c *call.Call, _ *call.None, in *api.MessageRefs) (*api.BodyPreview
 	if err := checkRefs(in); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(c.Ctx, call.RequestTimeout)
+	ctx, cancel := context.WithTimeout(c.Ctx, api.RequestTimeout)
 	defer cancel()
 	var out api.BodyPreviews
 	read, denied := map[string]int{}, map[string]int{} // messages by topic
@@ -38,7 +39,7 @@ func Previews(c *call.Call, _ *call.None, in *api.MessageRefs) (*api.BodyPreview
 		}
 		out.Previews = append(out.Previews, preview)
 	}
-	auditPreviews(call.AuditRecord(c), read, denied)
+	auditPreviews(audited.AuditRecord(c.Request), read, denied)
 	return &out, nil
 }
 

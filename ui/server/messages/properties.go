@@ -8,6 +8,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // Limits on reading user properties and bodies, which takes one log read per message.
@@ -50,7 +51,7 @@ func readProperties(c *call.Call, facts [][]compare.Fact,
 func whyNotRead(r *api.CompareReadFrom, timedOut bool, forbidden map[string]bool) string {
 	for topic, denied := range forbidden {
 		if denied {
-			return fmt.Sprintf("you may not read messages of topic %q", call.Clip(topic))
+			return fmt.Sprintf("you may not read messages of topic %q", problem.Clip(topic))
 		}
 	}
 	switch {

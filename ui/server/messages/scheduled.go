@@ -10,7 +10,11 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // MaxHandleBytes limits a recall handle, which encodes a topic, a broker group and a key in base64.
@@ -30,7 +34,7 @@ func ScheduledNext(c *call.Call, in *scheduledNextQuery) (*inspect.ScheduledList
 	}
 	list, err := o.Scheduled(inspect.ScheduledQuery{Limit: in.MaxResults(), WithoutRetries: bool(in.WithoutRetries)})
 	if err != nil {
-		return nil, call.BrokerFailed("cannot read the scheduled messages", err)
+		return nil, problem.BrokerFailed("cannot read the scheduled messages", err)
 	}
 	return &list, nil
 }
@@ -41,7 +45,7 @@ func CancelScheduled(c *call.Call, _ *call.None, b *api.CancelScheduled) (*api.C
 		return nil, err
 	}
 	if b.Handle == "" || len(b.Handle) > MaxHandleBytes {
-		return nil, call.BadParam("recallHandle", b.Handle,
+		return nil, problem.BadParam("recallHandle", b.Handle,
 			fmt.Sprintf("1 to %d bytes, got %d", MaxHandleBytes, len(b.Handle)))
 	}
 	if err := c.MayChange(call.ChangeMessages, b.Topic); err != nil {
@@ -50,10 +54,10 @@ func CancelScheduled(c *call.Call, _ *call.None, b *api.CancelScheduled) (*api.C
 	out, err := c.Operator.As(c.Actor()).Cancel(b.Topic, b.Handle)
 	c.LogAction("cancel scheduled message", err, "topic", b.Topic, "handle", b.Handle, "outcome", out.Outcome)
 	if err != nil {
-		return nil, call.ChangeProblem(err)
+		return nil, problem.ChangeProblem(err)
 	}
 	if out.Outcome != "cancelled" {
-		call.AuditFailure(call.AuditRecord(c), false, "the message was not canceled: "+out.Outcome)
+		audited.AuditFailure(audited.AuditRecord(c.Request), false, "the message was not canceled: "+out.Outcome)
 	}
 	return &out, nil
 }
@@ -90,13 +94,13 @@ func Transactions(c *call.Call, in *transactionQuery) (*inspect.TransactionList,
 }
 
 // list returns the transactions that q selects, as far as the user may search them by key.
-func (in *transactionQuery) list(c *call.Call, o call.Operator, q inspect.TransactionQuery) inspect.TransactionList {
+func (in *transactionQuery) list(c *call.Call, o sources.Operator, q inspect.TransactionQuery) inspect.TransactionList {
 	if q.Key != "" {
-		q.Limit = call.MaxLimit // matches that the user may not see must not displace others
+		q.Limit = api.MaxLimit // matches that the user may not see must not displace others
 	}
 	list := o.Transactions(q)
 	list.Halves = slices.DeleteFunc(list.Halves, func(h inspect.Transaction) bool { // its keys may be masked now
-		return in.Key != "" && !call.CanRead(c.Ctx, h.Topic) || !q.Matches(&h)
+		return in.Key != "" && !masked.CanRead(c.Ctx, h.Topic) || !q.Matches(&h)
 	})
 	list.Halves = list.Halves[:min(in.MaxResults(), len(list.Halves))]
 	list.Incomplete = list.Incomplete || in.Key != "" && in.Topic == "" && in.hidesKeys(c, o, q)
@@ -104,21 +108,21 @@ func (in *transactionQuery) list(c *call.Call, o call.Operator, q inspect.Transa
 }
 
 // hidesKeys reports whether a masking rule hides the keys of one of the oldest transactions. It must not depend on the searched key.
-func (in *transactionQuery) hidesKeys(c *call.Call, o call.Operator, q inspect.TransactionQuery) bool {
-	oldest := o.Transactions(inspect.TransactionQuery{Group: q.Group, Discarded: q.Discarded, Limit: call.MaxLimit}).Halves
+func (in *transactionQuery) hidesKeys(c *call.Call, o sources.Operator, q inspect.TransactionQuery) bool {
+	oldest := o.Transactions(inspect.TransactionQuery{Group: q.Group, Discarded: q.Discarded, Limit: api.MaxLimit}).Halves
 	return slices.ContainsFunc(oldest, func(h inspect.Transaction) bool {
-		return call.CanRead(c.Ctx, h.Topic) && call.MaskOf(c.Ctx).HidesKeys(h.Topic)
+		return masked.CanRead(c.Ctx, h.Topic) && masked.MaskOf(c.Ctx).HidesKeys(h.Topic)
 	})
 }
 
 // listByBusinessID lists the transactions whose bodies have the query's key. byKey is the result if the trail cannot be searched.
-func (in *transactionQuery) listByBusinessID(c *call.Call, o call.Operator, q inspect.TransactionQuery,
+func (in *transactionQuery) listByBusinessID(c *call.Call, o sources.Operator, q inspect.TransactionQuery,
 	byKey inspect.TransactionList) (*inspect.TransactionList, error) {
 	oldest := o.Transactions(inspect.TransactionQuery{Group: q.Group, Discarded: q.Discarded, Limit: 1}).Halves
 	if len(oldest) == 0 {
 		return &byKey, nil
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -150,16 +154,16 @@ func (in *transactionQuery) listByBusinessID(c *call.Call, o call.Operator, q in
 func DecideTransaction(c *call.Call, _ *call.None, b *api.DecideTransaction) (*api.Changed, error) {
 	switch brokers := call.BrokerGroups(c.Broker); {
 	case !slices.Contains(brokers, b.Broker):
-		return nil, call.BadParam("broker", b.Broker, call.OneOf(brokers...))
+		return nil, problem.BadParam("broker", b.Broker, problem.OneOf(brokers...))
 	case !slices.Contains(inspect.Decisions, b.Decision):
-		return nil, call.BadParam("decision", b.Decision, call.OneOf(inspect.Decisions...))
+		return nil, problem.BadParam("decision", b.Decision, problem.OneOf(inspect.Decisions...))
 	case b.Offset < 0 || b.Position < 0:
-		return nil, call.BadParam("halfOffset, position", fmt.Sprintf("%d, %d", b.Offset, b.Position), "0 or greater")
+		return nil, problem.BadParam("halfOffset, position", fmt.Sprintf("%d, %d", b.Offset, b.Position), "0 or greater")
 	case len(b.Reason) > call.MaxTextBytes:
-		return nil, call.BadParam("reason", b.Reason, fmt.Sprintf("at most %d bytes, got %d", call.MaxTextBytes, len(b.Reason)))
+		return nil, problem.BadParam("reason", b.Reason, fmt.Sprintf("at most %d bytes, got %d", call.MaxTextBytes, len(b.Reason)))
 	}
 	if t := c.Team; t != nil && !t.SeesPosition(c.Ctx, b.Broker, b.Position) {
-		return nil, call.NotFound("no such transaction on this node", fmt.Sprintf("%s position %d", b.Broker, b.Position))
+		return nil, problem.NotFound("no such transaction on this node", fmt.Sprintf("%s position %d", b.Broker, b.Position))
 	}
 	for _, raw := range c.Broker.MessagesAt(c.Ctx, b.Position) {
 		v, err := message.Parse(raw)
@@ -174,5 +178,5 @@ func DecideTransaction(c *call.Call, _ *call.None, b *api.DecideTransaction) (*a
 	err := c.Operator.As(c.Actor()).Decide(b)
 	c.LogAction("decide transaction", err, "broker", b.Broker, "half", b.Offset, "decision", b.Decision,
 		"reason", b.Reason)
-	return call.ChangedGroups([]string{b.Broker}, err)
+	return problem.ChangedGroups([]string{b.Broker}, err)
 }

@@ -13,7 +13,11 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/teams"
 )
 
 const (
@@ -24,11 +28,11 @@ const (
 func TopicSchema(c *call.Call, in *call.TopicPath) (*api.TopicSchema, error) {
 	topic := in.Topic
 	if t := c.Team; t != nil && !t.SeesTopic(topic) {
-		return nil, call.NotFound("no such topic", topic)
+		return nil, problem.NotFound("no such topic", topic)
 	}
 	schema := c.Schemas.For(topic)
 	if _, ok := c.Broker.InspectTopic(topic); !ok && schema == nil {
-		return nil, call.NotFound("no such topic", topic)
+		return nil, problem.NotFound("no such topic", topic)
 	}
 	return new(describeStored(c, topic, schema)), nil
 }
@@ -38,20 +42,20 @@ func SetTopicSchema(c *call.Call, in *call.TopicPath, r *api.SetTopicSchema) (*a
 	topic := in.Topic
 	old := c.Schemas.For(topic)
 	if _, ok := c.Broker.InspectTopic(topic); !ok && old == nil {
-		return nil, call.NotFound("no such topic", topic)
+		return nil, problem.NotFound("no such topic", topic)
 	}
 	// A schema names the fields, so another one could move a value out of a masked field.
-	if err := call.RequireUnmasked(c.Ctx, topic, "changing its schema"); err != nil {
+	if err := masked.RequireUnmasked(c.Ctx, topic, "changing its schema"); err != nil {
 		return nil, err
 	}
 	var schema *bodies.Schema
 	var err error
 	edit := registry.Edit{Kind: bodies.RegistryKind, Name: topic}
 	if r.Delete {
-		call.AuditRecord(c).Action = "schema.delete"
+		audited.AuditRecord(c.Request).Action = "schema.delete"
 	} else {
 		if schema, err = compileSchema(r, old); err != nil {
-			return nil, &call.Problem{Status: http.StatusBadRequest, Title: "invalid schema", Detail: err.Error(),
+			return nil, &problem.Problem{Status: http.StatusBadRequest, Title: "invalid schema", Detail: err.Error(),
 				Next: "correct the descriptor set or the message type"}
 		}
 		edit.Spec, _ = json.Marshal(schema.Spec()) // it cannot fail
@@ -59,7 +63,7 @@ func SetTopicSchema(c *call.Call, in *call.TopicPath, r *api.SetTopicSchema) (*a
 	out := describeSchema(topic, schema)
 	if !r.DryRun {
 		err := c.SaveEdits(edit)
-		call.AuditRecord(c).Changes = audit.Diff(schemaValues(old), schemaValues(schema))
+		audited.AuditRecord(c.Request).Changes = audit.Diff(schemaValues(old), schemaValues(schema))
 		c.LogAction("change schema", err, "topic", topic)
 		if err != nil {
 			return nil, err
@@ -117,8 +121,8 @@ func schemaValues(schema *bodies.Schema) audit.Values {
 // trySchema decodes the newest messages of a topic. Queues that cannot be read are left out.
 func trySchema(c *call.Call, topic string, schema *bodies.Schema) *api.SchemaTrial {
 	t, _ := c.Broker.InspectTopic(topic)
-	filled := call.Only(t.Queues, func(q *inspect.Queue) bool { return q.Max > q.Min })
-	transform := c.Store.Transform(c.Ctx, topic)
+	filled := teams.Only(t.Queues, func(q *inspect.Queue) bool { return q.Max > q.Min })
+	transform := masked.Transform(c.Ctx, c.Schemas, topic)
 	var out api.SchemaTrial
 	var d bodies.Decoder
 	for i, q := range filled {
@@ -146,6 +150,6 @@ func addToTrial(out *api.SchemaTrial, d *bodies.Decoder, v message.View, schema 
 		out.UnknownFields++
 	}
 	if err := cmp.Or(b.Err, b.SchemaErr); err != nil {
-		out.Error = cmp.Or(out.Error, call.Clip(err.Error()))
+		out.Error = cmp.Or(out.Error, problem.Clip(err.Error()))
 	}
 }

@@ -6,7 +6,11 @@ import (
 	"slices"
 
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 type scheduledQuery struct {
@@ -24,21 +28,21 @@ func Scheduled(c *call.Call, in *scheduledQuery) (*trail.Matches, error) {
 	if err := c.MaySearch(q.Topic); err != nil {
 		return nil, err
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
 	if c.TrailOff() {
-		return &trail.Matches{Answer: trail.NotRecorded, Reason: call.NoTrailText, Coverage: trail.Uncovered(trail.GapOff, call.NoTrailText)}, nil
+		return &trail.Matches{Answer: trail.NotRecorded, Reason: notrail.NoTrailText, Coverage: trail.Uncovered(trail.GapOff, notrail.NoTrailText)}, nil
 	}
 	m, err := scheduledByKey(c, ctx, q, in.Field)
-	if _, ok := err.(*call.Problem); ok {
+	if _, ok := err.(*problem.Problem); ok {
 		return nil, err
 	}
 	if err != nil {
-		m = trail.FailedMatches(call.Clip(trail.ErrorText(err)))
+		m = trail.FailedMatches(problem.Clip(trail.ErrorText(err)))
 	}
-	call.HideMatches(ctx, &q, &m)
+	masked.HideMatches(ctx, &q, &m)
 	c.QualifyAbsence(m.Answer, &m.Reason)
 	return &m, nil
 }
@@ -60,7 +64,7 @@ func scheduledByKey(c *call.Call, ctx context.Context, q trail.Query, field stri
 	resolved, err := c.ResolveID(ctx, q, field)
 	switch {
 	case canFallBackToKeys(err, field):
-		return trail.FailedMatches(call.Clip(err.Error())), nil
+		return trail.FailedMatches(problem.Clip(err.Error())), nil
 	case err != nil:
 		return trail.Matches{}, err
 	case resolved.IsKey:
@@ -106,7 +110,7 @@ type messageQuery struct {
 
 func (in *messageQuery) Resolve() error {
 	if in.State == trail.StateRetriedAfterError && in.Group == "" {
-		return call.BadParam("group", "", "a consumer group, because the state is "+in.State)
+		return problem.BadParam("group", "", "a consumer group, because the state is "+in.State)
 	}
 	return in.TimeRange.Resolve()
 }
@@ -124,7 +128,7 @@ func Messages(c *call.Call, in *messageQuery) (*trail.Matches, error) {
 	if err := cmp.Or(c.MaySearch(q.Topic), err); err != nil {
 		return nil, err
 	}
-	ctx, err := c.Acquire(call.RequestTimeout)
+	ctx, err := c.Acquire(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +137,7 @@ func Messages(c *call.Call, in *messageQuery) (*trail.Matches, error) {
 	}
 	m, err := reader.Search(trail.AllowPartial(ctx), q)
 	if err != nil {
-		m = trail.FailedMatches(call.Clip(trail.ErrorText(err)))
+		m = trail.FailedMatches(problem.Clip(trail.ErrorText(err)))
 	}
 	c.QualifyAbsence(m.Answer, &m.Reason)
 	return &m, nil

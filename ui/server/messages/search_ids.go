@@ -8,6 +8,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
 )
 
 // idSearch is a trail whose searches for a key also find business IDs.
@@ -19,7 +20,7 @@ type idSearch struct {
 
 // searchTrail returns the trail for a search of messages by the user.
 func searchTrail(c *call.Call, by call.ByKey) (trail.Reader, error) {
-	visible := call.VisibleTrail{Reader: c.Trail}
+	visible := masked.VisibleTrail{Reader: c.Trail}
 	if ok, err := c.SearchesIDs(by.Key, by.Field); !ok {
 		return visible, err
 	}

@@ -8,6 +8,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // StreamBuckets is the number of histogram buckets in a streamed search. Each slice of the search
@@ -103,7 +105,7 @@ func (s *search) slice(ctx context.Context, reader trail.Reader, from, to int64,
 	q.FromMicros, q.ToMicros, q.Limit = from, to, s.q.Limit-s.found
 	m, err := reader.Search(ctx, q)
 	if err != nil {
-		m = trail.FailedMatches(call.Clip(err.Error()))
+		m = trail.FailedMatches(problem.Clip(err.Error()))
 	}
 	s.add(&m)
 	s.done.Unindexed = m.Unindexed // a search for a key has only one slice
@@ -122,10 +124,10 @@ func (s *search) slice(ctx context.Context, reader trail.Reader, from, to int64,
 		}
 	} else if m.Answer == trail.NotRecorded && s.done.Answer == trail.Nothing {
 		s.done.Answer, s.done.Reason = trail.NotRecorded, m.Reason
-	} else if m.Reason == call.PartlySearched && s.done.Answer == trail.Nothing {
+	} else if m.Reason == masked.PartlySearched && s.done.Answer == trail.Nothing {
 		s.done.Reason = m.Reason
 	}
-	if s.found >= s.q.Limit || m.Next != "" && !call.ReadsAll(ctx) {
+	if s.found >= s.q.Limit || m.Next != "" && !masked.ReadsAll(ctx) {
 		s.done.Next = m.Next
 		return false, nil
 	}

@@ -14,6 +14,8 @@ import (
 	"github.com/contrailmq/contrail/ui/bodies"
 	"github.com/contrailmq/contrail/ui/masking"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/fromlog"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // Limits on tailing a topic and on test messages.
@@ -38,14 +40,14 @@ func TopicTail(c *call.Call, in *tailQuery) (*api.TopicTail, error) {
 	name, after, limit, lite := in.Topic, in.After, in.MaxResults(), in.Lite
 	t, ok := c.Broker.InspectTopic(name)
 	if !ok {
-		return nil, call.NotFound("no such topic", name)
+		return nil, problem.NotFound("no such topic", name)
 	}
 	if err := c.MayRead([]byte(name)); err != nil {
 		return nil, err
 	}
 	if t.Attributes["message.type"] == "LITE" { // its messages are in its lite topics
 		if lite == "" {
-			return nil, call.BadParam("lite", "", "the name of one of the topic's lite topics")
+			return nil, problem.BadParam("lite", "", "the name of one of the topic's lite topics")
 		}
 		t.Queues = c.Broker.InspectLite(name, lite)
 	}
@@ -62,8 +64,8 @@ func TopicTail(c *call.Call, in *tailQuery) (*api.TopicTail, error) {
 		q := &t.Queues[i]
 		views, err := c.Broker.Read(q.Broker, name, q.ID, q.Max-n, int(n))
 		if err != nil {
-			return nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the messages",
-				Detail: call.Clip(err.Error()), Next: "try again"}
+			return nil, &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the messages",
+				Detail: problem.Clip(err.Error()), Next: "try again"}
 		}
 		for _, v := range views {
 			brokers[&v[0]] = q.Broker
@@ -72,7 +74,7 @@ func TopicTail(c *call.Call, in *tailQuery) (*api.TopicTail, error) {
 	}
 	slices.SortStableFunc(all, func(a, b message.View) int {
 		return cmp.Or(cmp.Compare(a.StoreTime(), b.StoreTime()), cmp.Compare(a.BornTime(), b.BornTime()),
-			cmp.Compare(call.UniqueKey(a), call.UniqueKey(b))) // within one log entry, messages are grouped by queue
+			cmp.Compare(fromlog.UniqueKey(a), fromlog.UniqueKey(b))) // within one log entry, messages are grouped by queue
 	})
 	for _, v := range all[max(0, len(all)-limit):] {
 		out.Messages = append(out.Messages, tailLine(v, brokers[&v[0]], c.Schemas.Of(v)))
@@ -107,7 +109,7 @@ func tailFrom(t *inspect.Topic, after string) (out api.TopicTail, from []int64, 
 		}
 		n, err := strconv.ParseInt(offset, 10, 64)
 		if err != nil || n < 0 {
-			return out, nil, call.BadParam("after", call.Clip(after), "the value of next in an earlier response")
+			return out, nil, problem.BadParam("after", problem.Clip(after), "the value of next in an earlier response")
 		}
 		if lite && i < len(t.Queues) && id != strconv.Itoa(int(t.Queues[i].ID)) {
 			n = 0
@@ -148,13 +150,13 @@ func shares(queues []inspect.Queue, from []int64, limit int64) map[int]int64 {
 
 func tailLine(v message.View, broker string, schema *bodies.Schema) api.TailedLine {
 	run := v.Properties()
-	l := api.TailedLine{ID: call.UniqueKey(v), Broker: broker, QueueID: v.QueueID(), QueueOffset: v.QueueOffset(),
+	l := api.TailedLine{ID: fromlog.UniqueKey(v), Broker: broker, QueueID: v.QueueID(), QueueOffset: v.QueueOffset(),
 		StoredAt: v.StoreTime(), Bytes: v.BodySize(), Kind: "binary",
 		Keys: slices.Collect(message.Keys(strings.ToValidUTF8(string(message.Property(run, message.PropKeys)), "?"))),
 		Tag:  strings.ToValidUTF8(string(message.Property(run, message.PropTags)), "?"),
 	}
 	if l.ID == "" {
-		l.ID = call.OffsetID(v)
+		l.ID = fromlog.OffsetID(v)
 	}
 	if masking.StateOf(v) == masking.BodyHidden {
 		l.Kind, l.Text = "text", masking.Mask
@@ -177,13 +179,13 @@ func tailLine(v message.View, broker string, schema *bodies.Schema) api.TailedLi
 func SendMessage(c *call.Call, in *call.TopicPath, b *api.SendMessage) (*api.SentMessage, error) {
 	name := in.Topic
 	if b.Body == "" {
-		return nil, call.BadParam("body", "", "at least 1 byte")
+		return nil, problem.BadParam("body", "", "at least 1 byte")
 	}
 	if most := int64(maxDelayDays * 24 * 3600 * 1000); b.DelayMillis < 0 || b.DelayMillis > most {
-		return nil, call.BadParam("delayMillis", strconv.FormatInt(b.DelayMillis, 10), fmt.Sprintf("0 to %d", most))
+		return nil, problem.BadParam("delayMillis", strconv.FormatInt(b.DelayMillis, 10), fmt.Sprintf("0 to %d", most))
 	}
 	if t, ok := c.Broker.InspectTopic(name); !ok || t.System {
-		return nil, call.NotFound("no such topic, or it is a system topic", name)
+		return nil, problem.NotFound("no such topic, or it is a system topic", name)
 	}
 	if err := c.MaySend(name); err != nil {
 		return nil, err
@@ -194,8 +196,8 @@ func SendMessage(c *call.Call, in *call.TopicPath, b *api.SendMessage) (*api.Sen
 	case err == nil:
 		return &sent, nil
 	case call.ResponseCode(err) != 0:
-		return nil, &call.Problem{Status: http.StatusConflict, Title: "the message was rejected", Detail: call.Clip(err.Error()), Next: "correct the message"}
+		return nil, &problem.Problem{Status: http.StatusConflict, Title: "the message was rejected", Detail: problem.Clip(err.Error()), Next: "correct the message"}
 	}
-	return nil, &call.Problem{Status: http.StatusBadGateway, Title: "the message may or may not have been stored", Detail: call.Clip(err.Error()),
+	return nil, &problem.Problem{Status: http.StatusBadGateway, Title: "the message may or may not have been stored", Detail: problem.Clip(err.Error()),
 		Next: "search the topic for it before you send it again", Cause: err}
 }

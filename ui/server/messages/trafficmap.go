@@ -11,6 +11,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/notrail"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // A range with more than busyMessages messages is sampled in only busyWindows windows, because each window costs a read
@@ -31,12 +33,12 @@ func TrafficMap(c *call.Call, in *mapQuery) (*api.TrafficMap, error) {
 		}
 	}
 	from, to := in.FromMicros, min(in.ToMicros, time.Now().UnixMicro())
-	out := api.TrafficMap{Answer: trail.NotRecorded, Reason: call.NoTrailText, AskedMicros: from, FromMicros: from,
-		ToMicros: to, Coverage: trail.Uncovered(trail.GapOff, call.NoTrailText)}
+	out := api.TrafficMap{Answer: trail.NotRecorded, Reason: notrail.NoTrailText, AskedMicros: from, FromMicros: from,
+		ToMicros: to, Coverage: trail.Uncovered(trail.GapOff, notrail.NoTrailText)}
 	if c.TrailOff() {
 		return &out, nil
 	}
-	ctx, err := c.AcquireHeavy(call.RequestTimeout)
+	ctx, err := c.AcquireHeavy(api.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -44,13 +46,13 @@ func TrafficMap(c *call.Call, in *mapQuery) (*api.TrafficMap, error) {
 	l := traffic.Input{ToMicros: to}
 	l.Traffic, err = c.Trail.Traffic(ctx, from, to)
 	if err != nil {
-		out.Answer, out.Reason = trail.Failed, call.Clip(trail.ErrorText(err))
+		out.Answer, out.Reason = trail.Failed, problem.Clip(trail.ErrorText(err))
 		return &out, nil
 	}
 	out.FromMicros = l.Traffic.FromMicros
 	out.Applications = new(traffic.DrawApplications(&l.Traffic, to, c.Applications(), in.Application))
 	if in.Level != "" {
-		out.Answer, out.Reason = call.AnswerOf(len(out.Applications.Topics.Lines), out.Coverage.Complete(), nil)
+		out.Answer, out.Reason = problem.AnswerOf(len(out.Applications.Topics.Lines), out.Coverage.Complete(), nil)
 		return &out, nil
 	}
 	q, sent := trail.SampleQuery{FromMicros: out.FromMicros, ToMicros: to}, uint64(0)

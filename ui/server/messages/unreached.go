@@ -11,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
 )
 
 // arrivalTimeout limits the searches for a key's follow-ups. A step whose search does not finish is unknown.
@@ -26,13 +27,13 @@ func visibleLinks(c *call.Call) (links []flows.WatchedLink, checkedMicros int64)
 		return nil, 0
 	}
 	for _, l := range w.Links {
-		isHidden := func(step trail.FlowStep) bool { return call.HidesStep(c.Ctx, step.Topic, l.Link.NextFields) }
-		if call.HidesStep(c.Ctx, l.Link.From.Topic, l.Link.Fields) || slices.ContainsFunc(l.Link.FollowUp().In, isHidden) {
+		isHidden := func(step trail.FlowStep) bool { return masked.HidesStep(c.Ctx, step.Topic, l.Link.NextFields) }
+		if masked.HidesStep(c.Ctx, l.Link.From.Topic, l.Link.Fields) || slices.ContainsFunc(l.Link.FollowUp().In, isHidden) {
 			continue
 		}
 		l.Link = new(*l.Link) // the watcher's links are shared
 		l.Link.Predecessors = slices.DeleteFunc(slices.Clone(l.Link.Predecessors), func(step trail.FlowStep) bool {
-			return call.HidesStep(c.Ctx, step.Topic, slices.Concat(l.Link.Fields, l.Link.NextFields))
+			return masked.HidesStep(c.Ctx, step.Topic, slices.Concat(l.Link.Fields, l.Link.NextFields))
 		})
 		links = append(links, l)
 	}

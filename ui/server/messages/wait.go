@@ -19,6 +19,8 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 	"github.com/contrailmq/contrail/ui/server/consumption"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
 )
 
 // Limits of the time for which a request waits for an outcome.
@@ -53,17 +55,17 @@ func (in *waitQuery) parse() (journey.Expectation, time.Duration, error) {
 	spelling := strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(in.For)))
 	x := journey.Expectation{Group: in.Group, Topic: in.Topic, Tag: in.Tag, State: outcomes[spelling]}
 	if x.State == "" {
-		return x, 0, call.BadParam("for", in.For, call.OneOf("consumed", "dead-letter"))
+		return x, 0, problem.BadParam("for", in.For, problem.OneOf("consumed", "dead-letter"))
 	}
 	if bool(in.Expected) && x.State != verdict.Dead {
-		return x, 0, call.BadParam("for", in.For, "dead-letter, because only a dead letter can be marked as expected")
+		return x, 0, problem.BadParam("for", in.For, "dead-letter, because only a dead letter can be marked as expected")
 	}
 	if x.Group == "" {
-		return x, 0, call.BadParam("group", "", "the name of a consumer group")
+		return x, 0, problem.BadParam("group", "", "the name of a consumer group")
 	}
 	timeout, err := parse.Duration(cmp.Or(in.Timeout, DefaultWait.String()))
 	if err != nil || timeout < 0 || timeout > MaxWait {
-		return x, 0, call.BadParam("timeout", in.Timeout, "a duration with a unit, such as 10s, of at most "+MaxWait.String())
+		return x, 0, problem.BadParam("timeout", in.Timeout, "a duration with a unit, such as 10s, of at most "+MaxWait.String())
 	}
 	return x, timeout, nil
 }
@@ -76,7 +78,7 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 		return nil, err
 	}
 	if c.TrailOff() {
-		return nil, &call.Problem{Status: http.StatusConflict, Title: "the outcome is unknown", Detail: "the trail is off",
+		return nil, &problem.Problem{Status: http.StatusConflict, Title: "the outcome is unknown", Detail: "the trail is off",
 			Next: "set trail.engine"}
 	}
 	withIDs, err := c.SearchesIDs(in.Key, in.Field)
@@ -100,7 +102,7 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 		switch {
 		case doubt != "" && expected.RestsOnAll(progress):
 			if left <= 0 {
-				return nil, &call.Problem{Status: http.StatusConflict, Title: "the outcome is unknown",
+				return nil, &problem.Problem{Status: http.StatusConflict, Title: "the outcome is unknown",
 					Detail: "the key may have further messages: " + doubt, Next: "pass --from (in the API, from) with the start of the test"}
 			}
 		case progress == journey.Met:
@@ -228,12 +230,12 @@ func awaitedTopics(c *call.Call, x *journey.Expectation) (topics []string) {
 		topics = append(topics, g.Queues[i].Topic)
 	}
 	slices.Sort(topics)
-	return slices.DeleteFunc(slices.Compact(topics), func(topic string) bool { return !call.IsUserTopic(topic) || x.Topic != "" && topic != x.Topic })
+	return slices.DeleteFunc(slices.Compact(topics), func(topic string) bool { return !masked.IsUserTopic(topic) || x.Topic != "" && topic != x.Topic })
 }
 
 // unmet explains why a wait has failed. The stop and the verdict may be nil.
-func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journey.Stop, v *verdict.Verdict) *call.Problem {
-	p := &call.Problem{Status: http.StatusConflict, Title: title, Next: "see its messages with contrail explain"}
+func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journey.Stop, v *verdict.Verdict) *problem.Problem {
+	p := &problem.Problem{Status: http.StatusConflict, Title: title, Next: "see its messages with contrail explain"}
 	switch {
 	case v != nil:
 		parts := []string{fmt.Sprintf("message %s in %s, group %s: %s", stop.ID, stop.Topic, v.Group, v.Text)}
@@ -247,17 +249,17 @@ func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journe
 		p.Detail = fmt.Sprintf("the state of message %s is unknown; only a key's latest %d messages are checked", stop.ID, journeyLifecycles)
 		p.Next = "use a key for each test, or pass --from (in the API, from)"
 	case stop != nil:
-		p.Detail = fmt.Sprintf("message %s is in %s, to which the group %q does not subscribe", stop.ID, stop.Topic, call.Clip(x.Group))
+		p.Detail = fmt.Sprintf("message %s is in %s, to which the group %q does not subscribe", stop.ID, stop.Topic, problem.Clip(x.Group))
 		p.Next = "check the group's name, and that its consumer has started"
 	case len(j.Stops) > 0:
 		p.Detail = fmt.Sprintf("the key has no message with that topic or tag; its latest is in %s, with the tag %q",
 			j.Stops[len(j.Stops)-1].Topic, j.Stops[len(j.Stops)-1].Tag)
 	case len(j.Fields) > 0:
 		field := cmp.Or(j.Fields[0].Field, idmatch.Keys)
-		p.Detail = fmt.Sprintf("%q was found only in the field %s", call.Clip(j.Key), field)
+		p.Detail = fmt.Sprintf("%q was found only in the field %s", problem.Clip(j.Key), field)
 		p.Next = "to wait for those messages, pass --field " + field
 	case j.Answer == trail.Nothing:
-		p.Detail, p.Next = fmt.Sprintf("no message has the key %q", call.Clip(j.Key)), "check that the producer sets the key, or has the value in an indexed field"
+		p.Detail, p.Next = fmt.Sprintf("no message has the key %q", problem.Clip(j.Key)), "check that the producer sets the key, or has the value in an indexed field"
 	default:
 		p.Detail = "its messages are unknown: " + j.Reason
 	}
@@ -269,7 +271,7 @@ func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journe
 
 // explainUnseen amends the problem of a wait that has found no message for the group, if the group's topics may still have one: in
 // another field, or where business IDs were not searched.
-func explainUnseen(c *call.Call, p *call.Problem, x *journey.Expectation, j *api.KeyJourney) {
+func explainUnseen(c *call.Call, p *problem.Problem, x *journey.Expectation, j *api.KeyJourney) {
 	names := awaitedTopics(c, x)
 	if len(names) == 0 {
 		return

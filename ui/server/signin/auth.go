@@ -12,13 +12,18 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/masked"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // Authenticator identifies the user of each request.
 type Authenticator struct {
 	log      *slog.Logger
-	users    call.People // may be nil
+	users    sources.People // may be nil
 	Tokens   tokenService
 	Sessions *sessions
 	oidc     oidcFlow
@@ -26,7 +31,7 @@ type Authenticator struct {
 }
 
 // NewAuthenticator returns the authenticator for a server. If there is an identity provider, it adds its users to o.People.
-func NewAuthenticator(o *call.Options, tasks *call.TaskGroup) *Authenticator {
+func NewAuthenticator(o *sources.Options, tasks *cached.TaskGroup) *Authenticator {
 	var external *ExternalUsers
 	if o.People == nil {
 		o.Provider = nil
@@ -51,13 +56,13 @@ func (s *Authenticator) Authenticate(w http.ResponseWriter, r *http.Request, pub
 		return r, nil
 	}
 	user, err := s.identify(w, r)
-	call.AuditOf(r).User, call.AuditOf(r).TokenID = user.Name, user.TokenID
+	audited.AuditOf(r).User, audited.AuditOf(r).TokenID = user.Name, user.TokenID
 	if err != nil {
 		return r, err
 	}
-	ctx, from := context.WithValue(r.Context(), call.UserKey{}, &user), call.AddrOf(r)
+	ctx, from := context.WithValue(r.Context(), sources.UserKey{}, &user), sources.AddrOf(r)
 	if !user.Super {
-		ctx = context.WithValue(ctx, call.ReadableKey{},
+		ctx = context.WithValue(ctx, masked.ReadableKey{},
 			func(topic string) bool { return s.users.MayRead(user.Name, []byte(topic), from) == nil })
 	}
 	return r.WithContext(ctx), nil
@@ -69,7 +74,7 @@ const recheckEvery = 500 * time.Millisecond
 // WhileAllowed returns r with a context that ends when its user loses access to the cluster or a team, or gets a new
 // secret, or when its session or token ends, so that streams and exports end too. The caller must call stop.
 func (s *Authenticator) WhileAllowed(r *http.Request) (_ *http.Request, stop func()) {
-	user := call.UserOf(r)
+	user := sources.UserOf(r)
 	if user == nil {
 		return r, func() {}
 	}
@@ -84,10 +89,10 @@ func (s *Authenticator) WhileAllowed(r *http.Request) (_ *http.Request, stop fun
 				return
 			case <-tick.C:
 				ended := hasSession && !s.Sessions.lasts(&ticket, time.Now())
-				now, ok := s.users.Person(user.Name, call.AddrOf(r))
+				now, ok := s.users.Person(user.Name, sources.AddrOf(r))
 				if ended || !ok || now.Mark != user.Mark || now.Restricted != user.Restricted || !slices.Equal(now.Teams, user.Teams) ||
 					user.TokenID != "" && !s.Tokens.lasts(user.TokenID, time.Now()) {
-					cancel(call.ErrSignedOut)
+					cancel(sources.ErrSignedOut)
 				}
 			}
 		}
@@ -98,9 +103,9 @@ func (s *Authenticator) WhileAllowed(r *http.Request) (_ *http.Request, stop fun
 const SessionPath = "/api/v1/session"
 
 // identify returns the user of a request, from its session cookie, its HTTP Basic credentials or its API token.
-func (s *Authenticator) identify(w http.ResponseWriter, r *http.Request) (call.User, error) {
+func (s *Authenticator) identify(w http.ResponseWriter, r *http.Request) (sources.User, error) {
 	if t, ok := s.Sessions.ticketOf(r, time.Now()); ok {
-		if user, ok := s.users.Person(t.User, call.AddrOf(r)); ok && user.Mark == t.Mark {
+		if user, ok := s.users.Person(t.User, sources.AddrOf(r)); ok && user.Mark == t.Mark {
 			s.Sessions.touch(w, r, t, time.Now())
 			return user, nil
 		}
@@ -112,44 +117,44 @@ func (s *Authenticator) identify(w http.ResponseWriter, r *http.Request) (call.U
 }
 
 // Credentials returns the user of a request, from its HTTP Basic credentials or its API token.
-func (s *Authenticator) Credentials(r *http.Request) (call.User, error) {
+func (s *Authenticator) Credentials(r *http.Request) (sources.User, error) {
 	if name, secret, ok := r.BasicAuth(); ok {
 		user, err := s.signIn(r, name, secret)
-		call.RecordSignIn(r, name, call.SignInBasic, err)
+		audited.RecordSignIn(r, name, audited.SignInBasic, err)
 		return user, err
 	}
 	if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
-		user, err := s.Tokens.Verify(strings.TrimSpace(token), call.AddrOf(r), time.Now())
-		call.AuditOf(r).TokenID = user.TokenID
-		call.RecordSignIn(r, user.Name, call.SignInToken, err)
+		user, err := s.Tokens.Verify(strings.TrimSpace(token), sources.AddrOf(r), time.Now())
+		audited.AuditOf(r).TokenID = user.TokenID
+		audited.RecordSignIn(r, user.Name, audited.SignInToken, err)
 		return user, err
 	}
-	return call.User{}, &call.Problem{Status: http.StatusUnauthorized, Title: "authentication required",
+	return sources.User{}, &problem.Problem{Status: http.StatusUnauthorized, Title: "authentication required",
 		Detail: "access control is enabled on this cluster",
 		Next:   "sign in to the console, or send an API token, or a user name and secret with HTTP Basic authentication"}
 }
 
-func (s *Authenticator) signIn(r *http.Request, name, secret string) (call.User, error) {
-	addr := call.AddrOf(r)
-	key := failureKey{addr, call.Clip(name)}
+func (s *Authenticator) signIn(r *http.Request, name, secret string) (sources.User, error) {
+	addr := sources.AddrOf(r)
+	key := failureKey{addr, problem.Clip(name)}
 	if !s.failures.mayTry(time.Now(), key) {
-		return call.User{}, &call.Problem{
+		return sources.User{}, &problem.Problem{
 			Status: http.StatusTooManyRequests, Title: "too many failed sign-in attempts", Next: "wait a minute",
 			Detail: fmt.Sprintf("the limit is %d per user and %d in total per minute from %v", MaxUserFailures, maxAddrFailures, addr),
 		}
 	}
 	user, err := s.users.SignIn(name, secret, addr)
-	if errors.Is(err, call.ErrUsersNotLoaded) {
-		return call.User{}, cannotVerify(err)
+	if errors.Is(err, sources.ErrUsersNotLoaded) {
+		return sources.User{}, cannotVerify(err)
 	}
 	if err != nil && user.Name != "" {
-		return call.User{}, &call.Problem{Status: http.StatusForbidden, Title: "you may not view this cluster",
-			Detail: call.Clip(err.Error()), Next: "ask a super user for permissions (contrail user allow)"}
+		return sources.User{}, &problem.Problem{Status: http.StatusForbidden, Title: "you may not view this cluster",
+			Detail: problem.Clip(err.Error()), Next: "ask a super user for permissions (contrail user allow)"}
 	}
 	if err != nil {
 		s.failures.add(time.Now(), key)
 		s.signInFailed(r, name, err)
-		return call.User{}, &call.Problem{Status: http.StatusUnauthorized, Title: "sign-in failed", Detail: call.Clip(err.Error()),
+		return sources.User{}, &problem.Problem{Status: http.StatusUnauthorized, Title: "sign-in failed", Detail: problem.Clip(err.Error()),
 			Next: "check the user name and secret"}
 	}
 	return user, nil
@@ -157,21 +162,21 @@ func (s *Authenticator) signIn(r *http.Request, name, secret string) (call.User,
 
 // cannotVerify is the error for credentials that may well be right. It does not count as a failed attempt.
 func cannotVerify(cause error) error {
-	return &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot verify credentials yet", Detail: call.Clip(cause.Error()),
+	return &problem.Problem{Status: http.StatusServiceUnavailable, Title: "cannot verify credentials yet", Detail: problem.Clip(cause.Error()),
 		Next: "try again in a moment, or use another node"}
 }
 
 func (s *Authenticator) signInFailed(r *http.Request, name string, err error) {
-	s.log.Warn("console: sign-in failed", "id", call.RequestIDOf(r), "user", call.Clip(name), "address", call.AddrOf(r),
-		"err", call.Clip(err.Error()))
+	s.log.Warn("console: sign-in failed", "id", audited.RequestIDOf(r), "user", problem.Clip(name), "address", sources.AddrOf(r),
+		"err", problem.Clip(err.Error()))
 }
 
 // openSession signs the browser in. id is nil unless the user is one of the identity provider.
-func openSession(c *call.Call, user call.User, id *call.Identity) {
+func openSession(c *call.Call, user sources.User, id *sources.Identity) {
 	now := time.Now()
 	t := ticket{ID: rand.Text(), User: user.Name, Mark: user.Mark, Began: now.UnixMilli(), Identity: id}
 	authOf(c).Sessions.touch(c.Echo.Response(), c.Request, t, now)
-	c.Log.Info("console: signed in", "id", call.RequestIDOf(c.Request), "user", user.Name, "address", c.Request.RemoteAddr)
+	c.Log.Info("console: signed in", "id", audited.RequestIDOf(c.Request), "user", user.Name, "address", c.Request.RemoteAddr)
 }
 
 // describeSession adds the identity provider to a session.
@@ -199,7 +204,7 @@ func SignIn(c *call.Call, _ *call.None, b *api.SignIn) (*api.Session, error) {
 		return &api.Session{}, nil
 	}
 	user, err := authOf(c).signIn(c.Request, b.Name, b.Secret)
-	call.RecordSignIn(c.Request, b.Name, call.SignInPassword, err)
+	audited.RecordSignIn(c.Request, b.Name, audited.SignInPassword, err)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,10 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // Paths of the flow.
@@ -42,7 +45,7 @@ type oidcFlow struct {
 	calls chan struct{} // semaphore for calls to the provider
 }
 
-var errNoProvider = &call.Problem{Status: http.StatusNotFound, Title: "there is no identity provider",
+var errNoProvider = &problem.Problem{Status: http.StatusNotFound, Title: "there is no identity provider",
 	Detail: "console.oidc is not set on this node, or access.mode is not enforce",
 	Next:   "sign in with a user name and secret"}
 
@@ -52,7 +55,7 @@ func (s *oidcFlow) call(r *http.Request, f func(context.Context) error) error {
 	case s.calls <- struct{}{}:
 		defer func() { <-s.calls }()
 	default:
-		return fmt.Errorf("%w: %d sign-ins are waiting for it", call.ErrProviderDown, maxProviderCalls)
+		return fmt.Errorf("%w: %d sign-ins are waiting for it", sources.ErrProviderDown, maxProviderCalls)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), providerTimeout)
 	defer cancel()
@@ -72,7 +75,7 @@ func StartOidcSignIn(c *call.Call, in *oidcStart) (string, error) {
 	if isHTTPS(r) {
 		scheme = "https"
 	}
-	a := &call.Attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text(),
+	a := &sources.Attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text(),
 		RedirectURL: scheme + "://" + r.Host + call.BasePathOf(r) + OIDCCallbackPath, Page: localPage(in.Page)}
 	var to string
 	if err := authOf(c).oidc.call(r, func(ctx context.Context) (err error) {
@@ -111,13 +114,13 @@ func FinishOidcSignIn(c *call.Call, in *oidcCallback) (string, error) {
 	if in.Error != "" {
 		return failSignIn(c, a.Page, "", fmt.Errorf("%w: %s: %s", errDeclined, in.Error, in.Description))
 	}
-	var id call.Identity
+	var id sources.Identity
 	err := authOf(c).oidc.call(r, func(ctx context.Context) (err error) {
 		id, err = c.Provider.Identify(ctx, &a, in.Code)
 		return err
 	})
-	var user call.User
-	if err == nil || errors.Is(err, call.ErrNoAccess) {
+	var user sources.User
+	if err == nil || errors.Is(err, sources.ErrNoAccess) {
 		var denied error
 		id.Mapping = c.Mapping
 		user, denied = admitIdentity(c, id)
@@ -127,22 +130,22 @@ func FinishOidcSignIn(c *call.Call, in *oidcCallback) (string, error) {
 		return failSignIn(c, a.Page, id.Name, err)
 	}
 	if id.Incomplete != nil {
-		authOf(c).log.Warn("console: the user may lack permissions", "id", call.RequestIDOf(r), "user", user.Name,
-			"err", call.Clip(id.Incomplete.Error()))
+		authOf(c).log.Warn("console: the user may lack permissions", "id", audited.RequestIDOf(r), "user", user.Name,
+			"err", problem.Clip(id.Incomplete.Error()))
 	}
 	openSession(c, user, &id)
-	call.RecordSignIn(r, user.Name, call.SignInOIDC, nil)
+	audited.RecordSignIn(r, user.Name, audited.SignInOIDC, nil)
 	return call.BasePathOf(r) + localPage(a.Page), nil
 }
 
 // admitIdentity records a sign-in for all nodes, and returns its user. Even if that user has no access, the new mapping
 // applies to the person's other sessions.
-func admitIdentity(c *call.Call, id call.Identity) (call.User, error) {
+func admitIdentity(c *call.Call, id sources.Identity) (sources.User, error) {
 	name, now := externalPrefix+id.Name, time.Now()
 	authOf(c).Sessions.Load(name)
 	changed, err := authOf(c).oidc.users.Remember(id, now)
 	if err != nil {
-		return call.User{}, err
+		return sources.User{}, err
 	}
 	if changed {
 		authOf(c).Sessions.publish(name, func(record *sessionRecord) {
@@ -151,9 +154,9 @@ func admitIdentity(c *call.Call, id call.Identity) (call.User, error) {
 			}
 		})
 	}
-	user, ok := c.People.Person(name, call.AddrOf(c.Request))
+	user, ok := c.People.Person(name, sources.AddrOf(c.Request))
 	if !ok {
-		return call.User{}, fmt.Errorf("%w: none of the cluster users %q exists, is enabled and has a permission", call.ErrNoAccess, id.Users)
+		return sources.User{}, fmt.Errorf("%w: none of the cluster users %q exists, is enabled and has a permission", sources.ErrNoAccess, id.Users)
 	}
 	return user, nil
 }
@@ -163,11 +166,11 @@ func admitIdentity(c *call.Call, id call.Identity) (call.User, error) {
 func failSignIn(c *call.Call, page, name string, err error) (string, error) {
 	code := api.SignInFailed
 	switch {
-	case errors.Is(err, call.ErrTooManyGroups):
+	case errors.Is(err, sources.ErrTooManyGroups):
 		code = api.SignInTooManyGroups
-	case errors.Is(err, call.ErrProviderDown):
+	case errors.Is(err, sources.ErrProviderDown):
 		code = api.SignInProviderDown
-	case errors.Is(err, call.ErrNoAccess):
+	case errors.Is(err, sources.ErrNoAccess):
 		code = api.SignInNoAccess
 	case errors.Is(err, errNoAttempt):
 		code = api.SignInExpired
@@ -178,10 +181,10 @@ func failSignIn(c *call.Call, page, name string, err error) (string, error) {
 		name = externalPrefix + name
 	}
 	authOf(c).signInFailed(c.Request, name, err)
-	call.RecordSignIn(c.Request, name, call.SignInOIDC, errors.New(code)) // the provider's own text may quote a secret
-	to, _ := url.Parse(localPage(page))                                   // localPage has parsed it
+	audited.RecordSignIn(c.Request, name, audited.SignInOIDC, errors.New(code)) // the provider's own text may quote a secret
+	to, _ := url.Parse(localPage(page))                                         // localPage has parsed it
 	query := to.Query()
-	query.Set("signIn", code+"."+call.RequestIDOf(c.Request))
+	query.Set("signIn", code+"."+audited.RequestIDOf(c.Request))
 	to.RawQuery = query.Encode()
 	return call.BasePathOf(c.Request) + to.String(), nil
 }
@@ -198,7 +201,7 @@ func localPage(page string) string {
 }
 
 // attemptOf returns the attempt in the request's cookie, or the zero value.
-func attemptOf(r *http.Request) (a call.Attempt) {
+func attemptOf(r *http.Request) (a sources.Attempt) {
 	if c, err := r.Cookie(cookieName(r, AttemptCookie)); err == nil {
 		encoded, _ := base64.RawURLEncoding.DecodeString(c.Value)
 		_ = json.Unmarshal(encoded, &a)

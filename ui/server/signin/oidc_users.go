@@ -11,7 +11,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
-	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // externalPrefix starts the name of each user of the identity provider. The names of the cluster's own users cannot
@@ -23,7 +23,7 @@ func isExternal(name string) bool { return strings.HasPrefix(name, externalPrefi
 // ExternalUsers extends People with the users of the identity provider. They have no policies, and may do
 // what any of the cluster users that they were mapped to at their latest sign-in may do now.
 type ExternalUsers struct {
-	Local   call.People
+	Local   sources.People
 	mapping string
 
 	mu     sync.Mutex
@@ -31,12 +31,12 @@ type ExternalUsers struct {
 }
 
 type ExternalUser struct {
-	call.Identity
+	sources.Identity
 	signedIn time.Time
 }
 
 // Remember records a sign-in at this node. It reports whether it did, which it does not for a person who never had access.
-func (u *ExternalUsers) Remember(id call.Identity, now time.Time) (bool, error) {
+func (u *ExternalUsers) Remember(id sources.Identity, now time.Time) (bool, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	maps.DeleteFunc(u.ByName, func(_ string, e ExternalUser) bool { return now.Sub(e.signedIn) > SessionLifetime })
@@ -57,7 +57,7 @@ func (u *ExternalUsers) Remember(id call.Identity, now time.Time) (bool, error) 
 
 // learn records a sign-in at any node, at a time in Unix ms, unless it knows of a later one or the mapping has changed
 // since. u and id may be nil.
-func (u *ExternalUsers) learn(id *call.Identity, at int64) {
+func (u *ExternalUsers) learn(id *sources.Identity, at int64) {
 	if u == nil || id == nil || id.Mapping != u.mapping {
 		return
 	}
@@ -69,24 +69,24 @@ func (u *ExternalUsers) learn(id *call.Identity, at int64) {
 }
 
 // identity returns the identity of a user of the provider. It has no Users if there is none.
-func (u *ExternalUsers) identity(name string) call.Identity {
+func (u *ExternalUsers) identity(name string) sources.Identity {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.ByName[name].Identity
 }
 
 // SignIn implements People. Only the cluster's own users have a secret.
-func (u *ExternalUsers) SignIn(name, secret string, from netip.Addr) (call.User, error) {
+func (u *ExternalUsers) SignIn(name, secret string, from netip.Addr) (sources.User, error) {
 	return u.Local.SignIn(name, secret, from)
 }
 
 // Person implements People.
-func (u *ExternalUsers) Person(name string, from netip.Addr) (call.User, bool) {
+func (u *ExternalUsers) Person(name string, from netip.Addr) (sources.User, bool) {
 	if !isExternal(name) {
 		return u.Local.Person(name, from)
 	}
 	id := u.identity(name)
-	user, found := call.User{Name: name, Mark: id.Subject, Restricted: true, CannotCreate: true}, false
+	user, found := sources.User{Name: name, Mark: id.Subject, Restricted: true, CannotCreate: true}, false
 	changes := map[bool]bool{} // by Restricted
 	for _, local := range id.Users {
 		if one, ok := u.Local.Person(local, from); ok {
@@ -162,7 +162,7 @@ func (u *ExternalUsers) MayCreateOrDelete(name string, change *api.ResourceChang
 }
 
 // Policies implements People.
-func (u *ExternalUsers) Policies(name, kind, resource string, from netip.Addr) (allowed, denied call.Rights) {
+func (u *ExternalUsers) Policies(name, kind, resource string, from netip.Addr) (allowed, denied sources.Rights) {
 	if !isExternal(name) {
 		return u.Local.Policies(name, kind, resource, from)
 	}

@@ -11,7 +11,10 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/cached"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // Session limits (OWASP ASVS 5.0, V7).
@@ -37,23 +40,23 @@ const (
 // signing in needs no quorum.
 type ticket struct {
 	ID, User, Mark string
-	Began, Seen    int64          // Unix ms
-	Identity       *call.Identity `json:",omitempty"`
+	Began, Seen    int64             // Unix ms
+	Identity       *sources.Identity `json:",omitempty"`
 }
 
 // A sessionRecord is the registry object that invalidates one user's outdated tickets.
 type sessionRecord struct {
-	Ended     map[string]int64 `json:"ended,omitempty"`     // the start time of each signed-out session, by ID
-	EndedUpTo int64            `json:"endedUpTo,omitempty"` // sessions that started at or before this time have ended too
-	Identity  *call.Identity   `json:"identity,omitempty"`  // from the latest sign-in at the identity provider
-	SignedIn  int64            `json:"signedIn,omitempty"`  // the time of that sign-in
+	Ended     map[string]int64  `json:"ended,omitempty"`     // the start time of each signed-out session, by ID
+	EndedUpTo int64             `json:"endedUpTo,omitempty"` // sessions that started at or before this time have ended too
+	Identity  *sources.Identity `json:"identity,omitempty"`  // from the latest sign-in at the identity provider
+	SignedIn  int64             `json:"signedIn,omitempty"`  // the time of that sign-in
 }
 
 // sessions issues and verifies tickets.
 type sessions struct {
-	registry   call.Registry
+	registry   sources.Registry
 	external   *ExternalUsers // nil without an identity provider
-	tasks      *call.TaskGroup
+	tasks      *cached.TaskGroup
 	log        *slog.Logger
 	publishing chan struct{} // semaphore
 
@@ -99,7 +102,7 @@ func (s *sessions) lasts(t *ticket, now time.Time) bool {
 // Load returns a user's record, and applies its identity.
 func (s *sessions) Load(user string) (record sessionRecord) {
 	if o, ok := s.registry.Current().Get(sessionsKind, user); ok {
-		record = call.SpecOf[sessionRecord](&o)
+		record = sources.SpecOf[sessionRecord](&o)
 		s.external.learn(record.Identity, record.SignedIn)
 	}
 	return record
@@ -192,12 +195,12 @@ func (s *sessions) publish(user string, change func(*sessionRecord)) {
 func (s *sessions) store(ctx context.Context, user string, change func(*sessionRecord)) error {
 	state := s.registry.Current()
 	old, _ := state.Get(sessionsKind, user)
-	record := call.SpecOf[sessionRecord](&old)
+	record := sources.SpecOf[sessionRecord](&old)
 	change(&record)
 	spec, _ := json.Marshal(record) // it cannot fail
 	edits := []registry.Edit{{Kind: sessionsKind, Name: user, Spec: spec, IfVersion: &old.Version}}
 	for _, o := range state.List(sessionsKind) {
-		if o.Name != user && len(edits) < call.MaxLimit && time.Since(time.UnixMilli(o.ChangedAt)) > 2*SessionLifetime {
+		if o.Name != user && len(edits) < api.MaxLimit && time.Since(time.UnixMilli(o.ChangedAt)) > 2*SessionLifetime {
 			edits = append(edits, registry.Edit{Kind: sessionsKind, Name: o.Name, IfVersion: &o.Version})
 		}
 	}

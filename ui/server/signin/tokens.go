@@ -20,7 +20,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/audited"
 	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/problem"
+	"github.com/contrailmq/contrail/ui/server/sources"
 )
 
 // A storedToken is an API token in the registry, where its ID is the object's name.
@@ -51,25 +54,25 @@ func decodeToken(o registry.Object) (t storedToken) {
 
 // tokenService verifies and manages API tokens.
 type tokenService struct {
-	users    call.People // may be nil
-	registry call.Registry
+	users    sources.People // may be nil
+	registry sources.Registry
 }
 
 // Verify returns the user of a bearer token.
-func (s *tokenService) Verify(token string, from netip.Addr, now time.Time) (call.User, error) {
-	reject := func(detail string) (call.User, error) {
-		return call.User{}, &call.Problem{Status: http.StatusUnauthorized, Title: "the API token is not valid", Detail: detail,
+func (s *tokenService) Verify(token string, from netip.Addr, now time.Time) (sources.User, error) {
+	reject := func(detail string) (sources.User, error) {
+		return sources.User{}, &problem.Problem{Status: http.StatusUnauthorized, Title: "the API token is not valid", Detail: detail,
 			Next: "check its state with contrail token list, or create a new one"}
 	}
-	rest, ok := strings.CutPrefix(token, call.TokenPrefix)
+	rest, ok := strings.CutPrefix(token, api.TokenPrefix)
 	id, secret, _ := strings.Cut(rest, "_")
 	if !ok || secret == "" {
-		return reject("a token has the form " + call.TokenPrefix + "ID_SECRET")
+		return reject("a token has the form " + api.TokenPrefix + "ID_SECRET")
 	}
 	state := s.registry.Current()
-	o, known := state.Get(call.TokenKind, id)
+	o, known := state.Get(sources.TokenKind, id)
 	if !known && state.Err() != nil {
-		return call.User{}, cannotVerify(state.Err())
+		return sources.User{}, cannotVerify(state.Err())
 	}
 	t := decodeToken(o)
 	user, ok := s.users.Person(t.User, from)
@@ -85,7 +88,7 @@ func (s *tokenService) Verify(token string, from netip.Addr, now time.Time) (cal
 
 // lasts reports whether a token that was verified earlier has neither expired nor been revoked.
 func (s *tokenService) lasts(id string, now time.Time) bool {
-	o, _ := s.registry.Current().Get(call.TokenKind, id)
+	o, _ := s.registry.Current().Get(sources.TokenKind, id)
 	return now.UnixMilli() < decodeToken(o).ExpiresAt
 }
 
@@ -107,10 +110,10 @@ func (s *tokenService) describe(o registry.Object, from netip.Addr, now time.Tim
 func MayManageTokens(c *call.Call) error {
 	switch user := c.User; {
 	case user == nil:
-		return &call.Problem{Status: http.StatusConflict, Title: "there are no API tokens",
+		return &problem.Problem{Status: http.StatusConflict, Title: "there are no API tokens",
 			Detail: "the API requires no sign-in", Next: "set access.mode to enforce"}
 	case user.TokenID != "":
-		return &call.Problem{Status: http.StatusForbidden, Title: "a token cannot create or revoke tokens",
+		return &problem.Problem{Status: http.StatusForbidden, Title: "a token cannot create or revoke tokens",
 			Detail: "token " + user.TokenID, Next: "sign in with a user name and secret"}
 	}
 	return nil
@@ -122,8 +125,8 @@ func Tokens(c *call.Call, _ *call.None) (*api.Tokens, error) {
 		return &api.Tokens{}, nil
 	}
 	out, now := api.Tokens{MayCreate: !isExternal(user.Name), Super: user.Super}, time.Now()
-	for _, o := range c.Registry.Current().List(call.TokenKind) {
-		if t := authOf(c).Tokens.describe(o, call.AddrOf(c.Request), now); user.Super || t.User == user.Name {
+	for _, o := range c.Registry.Current().List(sources.TokenKind) {
+		if t := authOf(c).Tokens.describe(o, sources.AddrOf(c.Request), now); user.Super || t.User == user.Name {
 			out.Tokens = append(out.Tokens, t)
 		}
 	}
@@ -136,7 +139,7 @@ func CreateToken(c *call.Call, _ *call.None, b *api.CreateToken) (*api.CreatedTo
 	if err != nil {
 		return nil, err
 	}
-	owner, err := authOf(c).Tokens.owner(c.User, cmp.Or(strings.TrimSpace(b.User), c.User.Name), call.AddrOf(c.Request))
+	owner, err := authOf(c).Tokens.owner(c.User, cmp.Or(strings.TrimSpace(b.User), c.User.Name), sources.AddrOf(c.Request))
 	if err != nil {
 		return nil, err
 	}
@@ -148,67 +151,67 @@ func CreateToken(c *call.Call, _ *call.None, b *api.CreateToken) (*api.CreatedTo
 	id, secret := strings.ToLower(rand.Text()[:10]), rand.Text()
 	spec, _ := json.Marshal(storedToken{Name: b.Name, User: owner.Name, ReadOnly: b.ReadOnly, // it cannot fail
 		ExpiresAt: now.Add(lifetime).UnixMilli(), Hash: tokenHash(secret, owner.Mark), MarkHint: markHint(owner.Mark)})
-	edits = append(edits, registry.Edit{Kind: call.TokenKind, Name: id, Spec: spec, IfVersion: new(uint64)})
+	edits = append(edits, registry.Edit{Kind: sources.TokenKind, Name: id, Spec: spec, IfVersion: new(uint64)})
 	err = c.SaveEdits(edits...)
 	c.LogAction("create token", err, "token", id, "user", owner.Name)
 	auditToken(c, id, nil, spec, err)
 	if err != nil {
 		return nil, err
 	}
-	o, _ := c.Registry.Current().Get(call.TokenKind, id)
-	return &api.CreatedToken{Token: authOf(c).Tokens.describe(o, call.AddrOf(c.Request), now),
-		Secret: call.TokenPrefix + id + "_" + secret}, nil
+	o, _ := c.Registry.Current().Get(sources.TokenKind, id)
+	return &api.CreatedToken{Token: authOf(c).Tokens.describe(o, sources.AddrOf(c.Request), now),
+		Secret: api.TokenPrefix + id + "_" + secret}, nil
 }
 
 // checkTokenRequest trims and validates b, and returns the token's lifetime.
 func checkTokenRequest(b *api.CreateToken) (time.Duration, error) {
 	b.Name = strings.TrimSpace(b.Name)
-	if n := utf8.RuneCountInString(b.Name); n == 0 || n > call.MaxTokenNameChars ||
+	if n := utf8.RuneCountInString(b.Name); n == 0 || n > sources.MaxTokenNameChars ||
 		strings.ContainsFunc(b.Name, unicode.IsControl) {
-		return 0, call.BadParam("name", b.Name, fmt.Sprintf("1 to %d characters on one line", call.MaxTokenNameChars))
+		return 0, problem.BadParam("name", b.Name, fmt.Sprintf("1 to %d characters on one line", sources.MaxTokenNameChars))
 	}
 	if b.ExpiresIn == "" {
-		return call.DefaultTokenLifetime, nil
+		return sources.DefaultTokenLifetime, nil
 	}
 	lifetime, err := parse.Duration(b.ExpiresIn)
-	if err != nil || lifetime < call.MinTokenLifetime || lifetime > call.MaxTokenLifetime {
-		return 0, call.BadParam("expiresIn", b.ExpiresIn, "a duration from 1m to 366d")
+	if err != nil || lifetime < sources.MinTokenLifetime || lifetime > sources.MaxTokenLifetime {
+		return 0, problem.BadParam("expiresIn", b.ExpiresIn, "a duration from 1m to 366d")
 	}
 	return lifetime, nil
 }
 
 // owner returns the user for whom caller may create a token.
-func (s *tokenService) owner(caller *call.User, name string, from netip.Addr) (call.User, error) {
+func (s *tokenService) owner(caller *sources.User, name string, from netip.Addr) (sources.User, error) {
 	if name != caller.Name && !caller.Super {
-		return call.User{}, &call.Problem{Status: http.StatusForbidden, Title: "only super users can create tokens for others",
+		return sources.User{}, &problem.Problem{Status: http.StatusForbidden, Title: "only super users can create tokens for others",
 			Detail: "user " + caller.Name, Next: "omit the user"}
 	}
 	if isExternal(name) {
-		return call.User{}, &call.Problem{Status: http.StatusConflict, Title: "users of the identity provider cannot have tokens",
+		return sources.User{}, &problem.Problem{Status: http.StatusConflict, Title: "users of the identity provider cannot have tokens",
 			Detail: "a token would outlast the user's account at the provider",
 			Next:   "ask a super user to create a cluster user for the program, and a token for that user"}
 	}
 	owner, _ := s.users.Person(name, from)
 	if owner.Name == "" {
-		return call.User{}, call.BadParam("user", name, "an enabled user of the cluster")
+		return sources.User{}, problem.BadParam("user", name, "an enabled user of the cluster")
 	}
 	return owner, nil
 }
 
 // MakeRoom returns edits that delete the tokens that expired long ago, or an error if user cannot have another token.
 func (s *tokenService) MakeRoom(user string, now time.Time) (edits []registry.Edit, err error) {
-	all, own := s.registry.Current().List(call.TokenKind), 0
+	all, own := s.registry.Current().List(sources.TokenKind), 0
 	for _, o := range all {
-		if t := decodeToken(o); now.Sub(time.UnixMilli(t.ExpiresAt)) > call.KeepExpiredTokens {
-			edits = append(edits, registry.Edit{Kind: call.TokenKind, Name: o.Name})
+		if t := decodeToken(o); now.Sub(time.UnixMilli(t.ExpiresAt)) > sources.KeepExpiredTokens {
+			edits = append(edits, registry.Edit{Kind: sources.TokenKind, Name: o.Name})
 		} else if t.User == user {
 			own++
 		}
 	}
-	if kept := len(all) - len(edits); own >= call.MaxTokensPerUser || kept >= call.MaxTokens {
-		return nil, &call.Problem{Status: http.StatusConflict, Title: "too many tokens", Next: "revoke a token that is not used",
+	if kept := len(all) - len(edits); own >= sources.MaxTokensPerUser || kept >= sources.MaxTokens {
+		return nil, &problem.Problem{Status: http.StatusConflict, Title: "too many tokens", Next: "revoke a token that is not used",
 			Detail: fmt.Sprintf("user %s has %d and the cluster %d; the limits are %d and %d", user, own, kept,
-				call.MaxTokensPerUser, call.MaxTokens)}
+				sources.MaxTokensPerUser, sources.MaxTokens)}
 	}
 	return edits, nil
 }
@@ -218,13 +221,13 @@ type tokenPath struct {
 }
 
 func RevokeToken(c *call.Call, in *tokenPath, _ *api.None) (*api.None, error) {
-	id, _, _ := strings.Cut(strings.TrimPrefix(strings.ToLower(in.ID), call.TokenPrefix), "_") // it may be the token
-	o, ok := c.Registry.Current().Get(call.TokenKind, id)
+	id, _, _ := strings.Cut(strings.TrimPrefix(strings.ToLower(in.ID), api.TokenPrefix), "_") // it may be the token
+	o, ok := c.Registry.Current().Get(sources.TokenKind, id)
 	if !ok || !c.User.Super && decodeToken(o).User != c.User.Name {
-		return nil, &call.Problem{Status: http.StatusNotFound, Title: "no such token", Detail: strconv.Quote(call.Clip(id)),
+		return nil, &problem.Problem{Status: http.StatusNotFound, Title: "no such token", Detail: strconv.Quote(problem.Clip(id)),
 			Next: "use the ID that contrail token list shows"}
 	}
-	err := c.SaveEdits(registry.Edit{Kind: call.TokenKind, Name: id})
+	err := c.SaveEdits(registry.Edit{Kind: sources.TokenKind, Name: id})
 	c.LogAction("revoke token", err, "token", id, "user", decodeToken(o).User)
 	auditToken(c, id, o.Spec, nil, err)
 	if err != nil {
@@ -235,7 +238,7 @@ func RevokeToken(c *call.Call, in *tokenPath, _ *api.None) (*api.None, error) {
 
 // auditToken records the creation or revocation of an API token, given its stored form before and after.
 func auditToken(c *call.Call, id string, before, after json.RawMessage, err error) {
-	r := call.AuditRecord(c)
+	r := audited.AuditRecord(c.Request)
 	r.Resource = audit.Resource("token", id)
 	if err == nil {
 		r.Changes = slices.DeleteFunc(audit.Diff(audit.ValuesOf(before), audit.ValuesOf(after)),

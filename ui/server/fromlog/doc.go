@@ -1,0 +1,2 @@
+// Package fromlog reads single messages from the broker's log, for when the trail lacks them or a body is needed.
+package fromlog

@@ -1,0 +1,2 @@
+// Package notrail stands in for the trail on a node that keeps none.
+package notrail
