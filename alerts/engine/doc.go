@@ -25,4 +25,9 @@
 //
 // The [Runner]'s goroutine owns the Book, and each receiver has a worker goroutine. Other
 // goroutines read the immutable [View] that the Runner publishes.
+//
+// Where to look:
+//
+//   - One notification for one cause: causes.go folds the alerts for each receiver, and alerts/notify/cause.go words them.
+//   - The end of a problem: ended.go decides whether that of a firing alert has ended.
 package engine

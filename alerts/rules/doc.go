@@ -15,4 +15,6 @@
 // time and end-to-end latency (the trail has both for each message), and transactions whose
 // producers are gone (half-message-old catches those later). Use a host exporter for the machine's
 // CPU, memory and load.
+//
+// release.go keeps Helm releases apart in queries, and alerts/prometheus/chart.go generates the chart's rules.
 package rules

@@ -25,4 +25,11 @@
 // Sends and pulls report their results through callbacks, which may run on the shard's goroutine or
 // on a worker and must not block. Background goroutines serve long polls, revive expired leases,
 // check transactions, create new topics in the other broker groups and react to changes of leader.
+//
+// Where to look:
+//
+//   - A topic that a send creates: spread.go creates it in the other broker groups, and recreated.go rewinds the readers of a deleted one.
+//     Both keep their state in notes.go.
+//   - The backlogs of all groups (ADR 41): backlog.go counts one group, and group_snapshot.go keeps all of them current from shard.Changes.
+//   - Retries, dead letters, transactions and delays: sendback.go, deadletters.go, transactions.go and schedule.go.
 package service

@@ -9,4 +9,7 @@
 // absent. The meta group's leader stores the records in the registry, from which all nodes take the same names.
 //
 // Only [Tracker] does I/O, and one goroutine runs it. A [Directory] is immutable and may be shared.
+//
+// diagnostics/traffic draws the map of applications, diagnostics/findings notices that one is down, and diagnostics/changes folds its
+// deployments. Each does so in its applications.go. See ADR 42.
 package applications

@@ -608,8 +608,8 @@ new-member-unusable:
   en: "The new replica of {group} is stuck, because node {node} {cause:phrase}."
   zh: "{group} 的新副本已停滞，因为节点 {node} {cause:phrase}。"
 new-member-unusable.next:
-  en: "Bring node {node} back, repeat the command with another node, or give up: contrail cluster remove-member {node} --group {group}"
-  zh: "请恢复节点 {node}、改用其他节点重新执行命令，或放弃：contrail cluster remove-member {node} --group {group}"
+  en: "Bring node {node} back, repeat the command with another node, or give up: contrail cluster remove-member {node} --broker-group {group}"
+  zh: "请恢复节点 {node}、改用其他节点重新执行命令，或放弃：contrail cluster remove-member {node} --broker-group {group}"
 replacement-has-replicas:
   en: "Node {replacement}, the earlier replacement of node {node}, is down and has replicas that this change would leave there."
   zh: "节点 {node} 先前的替换节点 {replacement} 已宕机，而此变更不会迁走它上面的副本。"

@@ -13,4 +13,6 @@
 //   - A finding neither starts nor ends on missing data. It is marked stale instead.
 //
 // The package reads no clock and does no I/O. An Analyzer belongs to one goroutine, and a [Report] is immutable.
+//
+// use.go decides whether a group is unused, from the clients of its offsets and from broker/state/registry/use.go.
 package findings

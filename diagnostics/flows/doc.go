@@ -17,4 +17,7 @@
 // [Read] takes the sample, and a [Survey] then yields funnels. [Survey.Stopped] checks every key of one link. A [History] says
 // whether those keys are late (pace.go), filtered or lost, and so whether a replay is safe. A [Watcher] reports the links that used to be
 // reliable. The package reads no clock.
+//
+// thresholds.go has the numbers by which flows are judged, and prefixes.go finds keys that change their prefix. Package followup decides
+// whether a key has arrived or is overdue. See ADR 40.
 package flows

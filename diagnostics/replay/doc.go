@@ -7,4 +7,6 @@
 //
 // Progress is saved every few seconds, so a new leader repeats some batches. That is safe, because the broker finds the
 // copies that a replay has already stored (see service.Replays).
+//
+// broker/service/replay.go stores the copies.
 package replay

@@ -7,4 +7,6 @@
 //
 // A count is a lower bound unless the review is complete. Every gap in the trail, limit and unchecked subject is listed
 // as a [Note].
+//
+// screen.go finds suspect offsets in the trail's totals, and a reconcile.Walk reports their fates.
 package review

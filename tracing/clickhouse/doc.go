@@ -25,4 +25,7 @@
 // not wait for it to be created.
 //
 // A Store is safe for concurrent use; a Block is not.
+//
+// tracing/recent/archive.go holds the rows of a store in memory, and tracing/ship/rebuild.go reports the deliveries that a restart cannot
+// rebuild for it.
 package clickhouse

@@ -8,4 +8,7 @@
 //
 // One request is decoded at a time, which bounds memory and CPU. One goroutine looks up the orphans, and one writes to each replica of
 // the trail. A request is acknowledged once it is in memory, so a node that is killed loses the last seconds of reports.
+//
+// chain.go finds the failing line in a stack. tracing/trail/attempts matches a report to its delivery (ADR 36), and diagnostics/reported
+// adds it to findings and notices errors that are acknowledged.
 package receiver

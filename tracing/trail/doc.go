@@ -18,4 +18,7 @@
 //
 // A message's trace ID comes from its incoming trace context, or else is sipHash128Reference of its
 // identity. Span IDs are computed with sipHash64Keyed; see [DeriveSpanID].
+//
+// removals.go describes the broker groups that were removed. Before a removal, tracing/replicas/removal.go finishes the group's trail, and
+// broker/service/remains.go collects the facts that verdicts need.
 package trail

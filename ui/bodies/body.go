@@ -2,6 +2,8 @@
 // converts text to UTF-8, and converts Protobuf to JSON with the [Schema] that users have stored for a topic.
 //
 // Bodies come from producers and are not trusted, so each step has a size limit. The package starts no goroutines.
+//
+// Package search scans bodies, and broker/service/ranges.go reads them from the log. broker/base/charset turns their bytes into text.
 package bodies
 
 import (

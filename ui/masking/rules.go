@@ -3,6 +3,8 @@
 //
 // When in doubt, the package hides: a body that it cannot parse, a rule that it cannot read, and a retry whose original
 // topic it cannot tell. It does no I/O, and its types are immutable.
+//
+// ui/server/masked applies the rules to a request, and tracing/clickhouse/masking.go hides keys in queries (ADR 23).
 package masking
 
 import (

@@ -5,4 +5,6 @@
 // One difference remains: Windows cannot rename a directory while a file in it is open.
 //
 // Calls that only make Linux faster stay beside the code that they speed up. The package has no goroutines.
+//
+// The other differences are in cmd/contrail/internal/dev, where command_windows.go ends a process tree, and batch.go quotes for cmd.exe.
 package platform

@@ -9,4 +9,11 @@
 //   - Leadership goes only to a voter that has caught up, and never to a node that is stopping or cannot store.
 //   - A broker group is removed only after a check during which it rejected writes, and it accepts writes again only after the topology
 //     has ruled that removal out. Timeouts decide when that happens, but never whether it is safe.
+//
+// replicas.go moves replicas, leadership.go places leaders, removal.go removes a broker group, discards.go keeps the list of discarded
+// data, and progress.go describes a change.
+//
+// A feature states its obstacles to the removal of a broker group by implementing inspect.Feature, as diagnostics/replay does.
+// broker/service/removal.go lists those of a broker group, cmd/contrail/internal/node/cluster.go the others, and
+// diagnostics/catalog/cluster.yaml has the texts.
 package plan

@@ -18,4 +18,6 @@
 //
 // The [Agent] is the edge of a node. It owns the goroutines, the locks, the clock and the connections. A [Resender] talks to the
 // primary directly.
+//
+// mirror.go and epoch.go in broker/replica/shard copy the log (ADR 32). tracing/wiring/sharing.go turns periods with two sites into gaps.
 package site

@@ -14,4 +14,7 @@
 //
 // Secrets are encrypted wherever Rules are stored or sent, and are never displayed. The package
 // does no I/O and starts no goroutines. A Guard is safe for concurrent use.
+//
+// To change a user or a policy, the API and the remoting requests each build a [Change]. change.go has the rules, and
+// broker/cluster/meta/users.go commits the result.
 package access

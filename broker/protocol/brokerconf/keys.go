@@ -1,4 +1,6 @@
 // Package brokerconf reads RocketMQ's broker.conf, and maps each of its keys to Contrail's equivalent.
+//
+// keys.go has the table of keys. broker/operations/rocketmq/plain_account.go converts the permissions of plain_acl.yml.
 package brokerconf
 
 import (

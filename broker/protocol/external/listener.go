@@ -3,6 +3,9 @@
 // hands the connection to that protocol's server. See ADR 37.
 //
 // Each port has one goroutine in addition to those of its sniff.Listener.
+//
+// broker/protocol/remoting/gateway.go routes the remoting requests, and broker/observe/reach finds the hosts that cannot use their routes.
+// See ADR 37.
 package external
 
 import (

@@ -15,4 +15,7 @@
 // poll workers for long-polling pulls, and on another connection's read goroutine or a timer for requests that the
 // broker sends to clients. One goroutine expires idle clients. The relay has one goroutine, plus two per connection to
 // the leader.
+//
+// apache_test.go compares the responses with a recording of RocketMQ's, and says how to renew it. store_host.go and
+// broker/state/message/outgoing.go adapt stored messages to a client.
 package remoting

@@ -2,6 +2,9 @@
 // the mistake. It never serves a request, so a port exposes nothing more than the numbers of the others.
 //
 // A connection is handled on the caller's goroutine, for at most answerTimeout.
+//
+// For other clients that cannot connect, broker/observe/missing remembers the topics that they request in vain, and
+// diagnostics/live/missing_topics.go reports them.
 package wrongport
 
 import (

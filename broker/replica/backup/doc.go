@@ -28,4 +28,6 @@
 // decides: a restore returns every group that existed then, or fails with a LackError.
 //
 // Run queries all broker groups concurrently, and then copies one object at a time.
+//
+// select.go chooses the broker groups to restore. broker/storage/objects reads and writes directories and S3 buckets.
 package backup

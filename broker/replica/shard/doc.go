@@ -45,4 +45,12 @@
 // messages and offloading segments. Submit,
 // Do, Receive, PeerMessage and the read methods are safe for concurrent use. Batch.Done and the
 // callbacks in Options usually run on the loop and must not block.
+//
+// Where to look:
+//
+//   - Deleting messages (ADR 35): deletion.go describes the steps. tally.go has the majority, and reports.go decides which replica is fit
+//     to lead.
+//   - Retention per topic (ADR 34) and deduplication (ADR 33): expiry.go, keeper.go and dedup.go. diagnostics/preview previews them.
+//   - Unfinished work (ADR 47): unfinished.go and handled.go. broker/service/unfinished.go says which groups are in use.
+//   - Repair of a corrupt replica: repair.go. broker/storage/seglog/watermark.go detects a log that has lost its end.
 package shard

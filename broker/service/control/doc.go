@@ -9,4 +9,6 @@
 //
 // The package reads no clock, does no I/O and starts no goroutine. Times are in Unix ms. Everything in it is safe for
 // concurrent use.
+//
+// controls.go in broker/service and in broker/service/pop enforces the decisions, and broker/cluster/controls connects the nodes (ADR 22).
 package control

@@ -5,4 +5,6 @@
 // [Editor] changes pauses, rate limits and quotas. Callers check permissions and keep the audit log.
 //
 // The package reaches the cluster only through its interfaces, and starts no goroutines.
+//
+// delete.go lists the objects that a deletion removes.
 package manage

@@ -9,4 +9,7 @@
 // to repeat an append whose outcome is unknown.
 //
 // A Recorder runs one goroutine. A Store runs none.
+//
+// broker/replica/shard/metadata.go keeps the records through retention (ADR 21). ui/server/operations.go and
+// broker/protocol/remoting/audit_requests.go list the requests that are recorded.
 package audit

@@ -15,4 +15,6 @@
 // trusted once it has shown one of those offsets.
 //
 // A [Guard] applies the rule at a leader. The package does no I/O and reads no clock, and its types are safe for concurrent use.
+//
+// broker/service/forks.go applies the rule.
 package fork

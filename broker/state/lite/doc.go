@@ -15,4 +15,6 @@
 //
 // A Table is safe for concurrent use, but only one goroutine may apply records. A Snapshot needs no
 // lock, because the table copies shared pages before it modifies them.
+//
+// broker/service/lite serves the subscribers, and broker/replica/shard/lite.go creates and expires the topics.
 package lite

@@ -6,6 +6,8 @@
 //
 // The package has no goroutines, and a Reserve is safe for concurrent use. The file's contents are never read, so errors
 // only make the reserve smaller.
+//
+// In broker/replica/shard, admission.go classifies work, and disk_space.go admits it (ADR 39).
 package reserve
 
 import (

@@ -6,4 +6,7 @@
 // A file that cannot be rebuilt from anything else is stored twice, as NAME and NAME.copy; see [WriteTwice].
 //
 // The package has no state and starts no goroutines. Only one goroutine may use a file at a time.
+//
+// For the trail's files, tracing/inventory finds the damage, tracing/replicas/repair.go records the gaps, and tracing/ship/resume.go
+// rebuilds checkpoints.
 package statefile

@@ -7,4 +7,7 @@
 // validate the body, because it must be fast and because many producers write almost, but not exactly, JSON.
 //
 // The package does no I/O and starts no goroutines.
+//
+// tracing/derive hashes the IDs, and tracing/clickhouse stores and searches them (ADR 43). tracing/idindex provides the hash key and each
+// topic's rule, whose history broker/service/id_rules.go records. diagnostics/idmatch chooses among the fields that match a value.
 package businessid

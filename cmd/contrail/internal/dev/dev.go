@@ -3,6 +3,8 @@
 // The report after a command does not depend on the trail, which may lag, be full or be off. A witness is notified of each message
 // that the broker stores, delivers or rejects during the run, before the client is. The broker's goroutines call it, and a mutex
 // guards it. Only the errors of dead letters come from the trail.
+//
+// The report comes from witness.go, which the broker notifies of each message, and not from the trail.
 package dev
 
 import (

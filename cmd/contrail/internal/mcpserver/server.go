@@ -3,6 +3,8 @@
 // It is only a client of the HTTP API, so the node applies the caller's rights and masking, and audits the requests. Each
 // tool calls only operations that change nothing, and passes on only the parameters that its input type declares. Tools
 // share no state, and may run concurrently.
+//
+// tools.go lists the tools.
 package mcpserver
 
 import (
