@@ -44,10 +44,14 @@ func (s searches) deliveredTo(ctx context.Context, q *trail.Query, from int64) (
 		return expr.True, nil
 	}
 	deliveries := deliveryRows.since(from, col.Group.Is(q.Group), isFirstPiece, expr.Not(col.Bucket.Is(noBucket)))
-	received, err := s.joined(atOffsetsOf(deliveriesTable+" WHERE "+deliveries.condition().SQL), func() (expr.Bool, error) {
-		offsets, err := s.offsetsIn(ctx, deliveries)
-		return offsets.hasMessage(), err
-	})
+	received := expr.OnServer("(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id, " +
+		"arrayJoin(range(greatest(from_offset, 0), to_offset)) FROM " + deliveriesTable + " WHERE " + deliveries.condition().SQL + ")")
+	var err error
+	if s.memory != nil { // it has no server for the subquery
+		var offsets queueOffsets
+		offsets, err = s.offsetsIn(ctx, deliveries)
+		received = offsets.hasMessage()
+	}
 	if q.State == trail.StateDead {
 		return expr.Or(col.Topic.Is(trail.DeadPrefix+q.Group), received), err
 	}

@@ -13,15 +13,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
-// groupRanges matches the deliveries or settlements of a LedgerQuery's group and topic, each once.
-const groupRanges = "topic = {topic:String} AND group_name = {group:String} AND piece = 0"
-
-func ledgerArgs(q trail.LedgerQuery, spans ...trail.Span) []any {
-	args := []any{arg("topic", q.Topic), arg("group", q.Group), arg("from", q.FromMicros), arg("to", q.ToMicros)}
-	if len(spans) > 0 {
-		args = append(args, arg("broker", spans[0].Broker))
-	}
-	return args
+// groupRanges matches the deliveries or the settlements of a query's group, topic and period in some queues, each once.
+func groupRanges(t *heldTable, q trail.LedgerQuery, queues expr.Bool) string {
+	return t.between(q.FromMicros, q.ToMicros, ofGroup(q), isFirstPiece, queues).condition().SQL
 }
 
 const isDeadLetter = "startsWith(topic, '" + trail.DeadPrefix + "')"
@@ -45,24 +39,24 @@ FROM (
 func (reader *Reader) CountChains(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, until int64) (c trail.Chains, err error) {
 	s := reader.ledgers()
 	sql := strings.NewReplacer("$retry", expr.Quote(q.RetryTopics()[0]), "$until", expr.Micros(until), "$copies", copiesFrom(q, of).condition().SQL).Replace(chainsSQL)
-	err = s.stream(ctx, scanning(&c.Messages, &c.Dead, &c.Irregular, &c.Retries.From, &c.Retries.To, &c.Failed), sql, ledgerArgs(q)...)
+	err = s.stream(ctx, scanning(&c.Messages, &c.Dead, &c.Irregular, &c.Retries.From, &c.Retries.To, &c.Failed), sql)
 	return c, err
 }
 
 // sendBacksSQL joins each offset that was sent back to the delivery and the acknowledgment that contain it.
 const sendBacksSQL = `
-SELECT toInt64(count()), toInt64(countIf(acked - delivered >= {late:Int64})), toInt64(sum(intHash64(failed)))
+SELECT toInt64(count()), toInt64(countIf(acked - delivered >= $late)), toInt64(sum(intHash64(failed)))
 FROM (
 	SELECT DISTINCT queue_id AS queue, from_offset AS failed FROM {settlements:Table}
-	WHERE $ranges AND $settled AND $sentBack AND from_offset >= $from AND from_offset < $to
+	WHERE $settled AND $sentBack AND from_offset >= $from AND from_offset < $to
 ) AS returned
 ASOF JOIN (
 	SELECT queue_id AS d_queue, from_offset AS d_first, toUnixTimestamp64Micro(sent) AS delivered FROM {deliveries:Table}
-	WHERE $ranges AND $delivered AND to_offset > greatest(from_offset, $from)
+	WHERE $delivered AND to_offset > greatest(from_offset, $from)
 ) AS d ON queue = d_queue AND failed >= d_first
 ASOF JOIN (
 	SELECT queue_id AS a_queue, from_offset AS a_first, toUnixTimestamp64Micro(at) AS acked FROM {settlements:Table}
-	WHERE $ranges AND $settled AND $acked AND to_offset > greatest(from_offset, $from)
+	WHERE $settled AND $acked AND to_offset > greatest(from_offset, $from)
 ) AS a ON queue = a_queue AND failed >= a_first`
 
 // CountSendBacks implements trail.Counter.
@@ -70,14 +64,14 @@ func (reader *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery)
 	s := reader.ledgers()
 	sentBack := outcomeIn(fate.SentBack).SQL
 	if q.Of != nil {
-		sentBack += fmt.Sprintf(" AND from_offset IN (SELECT queue_offset FROM %s WHERE topic = {topic:String} AND %s)",
-			messagesTable, copiesFrom(q.Originals, q.Of).condition().SQL)
+		copies := copiesFrom(q.Originals, q.Of).and(col.Topic.Is(q.Topic))
+		sentBack += " AND from_offset IN (" + copies.sql(col.QueueOffset.To(new(int64))) + ")"
 	}
 	queues, from, to := spanBounds(q.Spans)
-	sql := strings.NewReplacer("$ranges", groupRanges+" AND "+queues.SQL, "$from", from, "$to", to,
-		"$sentBack", sentBack, "$acked", outcomeIn(fate.Acknowledged).SQL, "$settled", inTimeRange("at", "from"),
-		"$delivered", inTimeRange("sent", "from")).Replace(sendBacksSQL)
-	err = s.stream(ctx, scanning(&n.Messages, &n.Late, &n.Checksum), sql, append(ledgerArgs(q.LedgerQuery, q.Spans...), arg("late", q.LateMicros))...)
+	sql := strings.NewReplacer("$from", from, "$to", to, "$late", strconv.FormatInt(q.LateMicros, 10),
+		"$sentBack", sentBack, "$acked", outcomeIn(fate.Acknowledged).SQL,
+		"$settled", groupRanges(settlementRows, q.LedgerQuery, queues), "$delivered", groupRanges(deliveryRows, q.LedgerQuery, queues)).Replace(sendBacksSQL)
+	err = s.stream(ctx, scanning(&n.Messages, &n.Late, &n.Checksum), sql)
 	return n, err
 }
 
@@ -88,14 +82,14 @@ func (reader *Reader) CountRecords(ctx context.Context, q trail.LedgerQuery, spa
 	count := func(table *heldTable, outcome, filtering string) string {
 		return fmt.Sprintf("WITH %s AS first, %s AS next, greatest(from_offset, first) AS lo, least(to_offset, next) AS hi"+
 			" SELECT %s AS kind, sum(intHash64(hi) - intHash64(lo)) = any(intHash64(next) - intHash64(first)) AND min(from_offset) >= 0,"+
-			" %s FROM %s WHERE %s AND %s AND %s AND lo < hi GROUP BY queue_id, kind", from, to, outcome, filtering, tableParam(table.name),
-			groupRanges, queues.SQL, inTimeRange(string(table.at), "from"))
+			" %s FROM %s WHERE %s AND lo < hi GROUP BY queue_id, kind", from, to, outcome, filtering, tableParam(table.name),
+			groupRanges(table, q, queues))
 	}
 	var c trail.RecordCount
 	err = s.stream(ctx, appending(&all, &c, &c.Outcome, &c.Whole, &c.Filtered, &c.Unlisted, &c.Inexact),
 		count(deliveryRows, "toLowCardinality('')", "toInt64(sum(if(hi - lo < to_offset - from_offset AS crosses,"+
 			" arrayCount(o -> o >= lo AND o < hi, skipped), filtered))), max(filtered > length(skipped) AS unlisted), max(crosses AND unlisted)")+
-			" UNION ALL "+count(settlementRows, "outcome", "toInt64(0), toUInt8(0) AS a1, toUInt8(0) AS a2"), ledgerArgs(q, spans...)...)
+			" UNION ALL "+count(settlementRows, "outcome", "toInt64(0), toUInt8(0) AS a1, toUInt8(0) AS a2"))
 	return all, err
 }
 

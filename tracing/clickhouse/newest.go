@@ -6,6 +6,7 @@ import (
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -34,12 +35,12 @@ func (s *Store) NewestOfLog(ctx context.Context, broker string, sinceMicros int6
 	}
 	rowsOf := func(table, at string) string {
 		return fmt.Sprintf("SELECT position + 1 AS next, %s AS micros FROM %s WHERE broker = {broker:String} AND"+
-			" position >= {after:Int64} AND %s >= %s", micros(at), tableParam(table), at, microsParam("since"))
+			" position >= {after:Int64} AND %s >= %s", micros(at), tableParam(table), at, expr.Micros(max(sinceMicros, n.Micros)))
 	}
 	err = s.own().stream(ctx, func(rows driver.Rows) error { return rows.Scan(&n.RowPosition, &n.RowMicros) },
 		fmt.Sprintf("SELECT max(next), max(micros) FROM (%s UNION ALL %s UNION ALL %s)", rowsOf("messages", "appended"),
 			rowsOf("settlements", "at"), rowsOf("steps", "recorded")),
-		arg("broker", broker), arg("after", after), arg("since", max(sinceMicros, n.Micros)))
+		arg("broker", broker), arg("after", after))
 	return n, err
 }
 
@@ -52,6 +53,6 @@ func (s *Store) NewestOfJournal(ctx context.Context, node, broker string) (trail
 	}
 	err = s.own().stream(ctx, func(rows driver.Rows) error { return rows.Scan(&n.RowMicros) },
 		fmt.Sprintf("SELECT %s FROM %s WHERE %s AND sent > %s", micros("max(sent)"), deliveriesTable, ofNode,
-			microsParam("since")), arg("node", node), arg("broker", broker), arg("since", n.Micros))
+			expr.Micros(n.Micros)), arg("node", node), arg("broker", broker))
 	return n, err
 }

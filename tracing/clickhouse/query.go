@@ -182,7 +182,6 @@ func (s *Store) start(ctx context.Context, open func(context.Context, string, ..
 	if s.shards != nil {
 		addShardSettings(ctx, settings)
 	}
-	sql, args = inlineLarge(inlineTimes(sql, args), args)
 	ctx = clickhouse.Context(context.WithValue(ctx, queryKey{}, true), clickhouse.WithSettings(settings))
 	rows, err := open(ctx, sql, args...)
 	// Every idle connection may lead to the dead server.

@@ -12,6 +12,7 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -254,4 +255,8 @@ func (s *Store) copyMissing(ctx context.Context, from *Store, table, hash, where
 		return fmt.Errorf("trail store: refill %s: %w", table, err)
 	}
 	return nil
+}
+
+func between(column string, from, to int64) string {
+	return column + " >= " + expr.Micros(from) + " AND " + column + " < " + expr.Micros(to)
 }

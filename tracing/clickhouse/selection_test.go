@@ -162,12 +162,3 @@ func (w *timedRows) settle(outcome, topic string, from, to, when int64, change .
 	}
 	w.Settlement(&s)
 }
-
-func (w *timedRows) deliver(topic string, from, to, when int64, change ...func(*trail.StoredDelivery)) {
-	d := someDelivery
-	d.Topic, d.From, d.To, d.SentMicros, d.Filtered, d.Skipped = topic, from, to, at+when*second, 0, nil
-	for _, f := range change {
-		f(&d)
-	}
-	w.Delivery(&d)
-}

@@ -229,3 +229,45 @@ func (NoTrail) ScanSteps(context.Context, trail.StepScan, func(*trail.Message) e
 func (NoTrail) Subscriptions(context.Context, string, string, int64, int64) ([]string, error) {
 	return nil, ErrNoTrail
 }
+
+func (NoTrail) Gather(context.Context, int64, int64, []trail.Chosen, trail.GatherVisitor) error {
+	return ErrNoTrail
+}
+
+func (NoTrail) CountStored(context.Context, int64, int64) (map[string]uint64, error) {
+	return nil, ErrNoTrail
+}
+
+func (NoTrail) SampleIDs(context.Context, trail.IDSample, func(*trail.Message) error) error {
+	return ErrNoTrail
+}
+
+func (NoTrail) ScanKeys(context.Context, int64, int64, []string, func(*trail.Message)) error {
+	return ErrNoTrail
+}
+
+func (NoTrail) StepShapes(context.Context, int64, int64, []string, func(*trail.StepShape)) error {
+	return ErrNoTrail
+}
+
+func (NoTrail) Redeliveries(context.Context, int64, int64, []string, func(*trail.Message)) error {
+	return ErrNoTrail
+}
+
+// Without a trail there is no index of business IDs, so lookups by them find nothing.
+
+func (NoTrail) IDHasher() *trail.IDHasher { return nil }
+
+func (NoTrail) Unindexed(context.Context, string, int64, int64) ([]trail.UnindexedRange, error) {
+	return nil, nil
+}
+
+func (NoTrail) CountByField(context.Context, trail.Query) ([]trail.FieldCount, error) {
+	return nil, nil
+}
+
+func (NoTrail) WithIDs(context.Context, trail.LedgerQuery, []string, func(value, field string, m *trail.Message) error) error {
+	return nil
+}
+
+func (NoTrail) IDShapes(context.Context, trail.LedgerQuery) ([]trail.IDShape, error) { return nil, nil }

@@ -9,21 +9,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// joined returns a condition whose SQL has subqueries. Only a server can evaluate those, so a store in memory calls inGo instead,
-// which reads their rows and returns the same condition.
-func (s *snapshot) joined(sql string, inGo func() (expr.Bool, error)) (expr.Bool, error) {
-	if s.memory == nil {
-		return expr.OnServer(sql), nil
-	}
-	return inGo()
-}
-
-// atOffsetsOf returns the SQL condition for the messages in some ranges, which are a source of deliveries or settlements.
-func atOffsetsOf(ranges string) string {
-	return "(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id, arrayJoin(range(greatest(from_offset, 0), to_offset)) FROM " +
-		ranges + ")"
-}
-
 // queueOffsets holds a set of offsets for each queue.
 type queueOffsets map[trail.QueueRef]trail.Offsets
 
