@@ -95,6 +95,19 @@ func TestGBKBodies(t *testing.T) {
 	}
 }
 
+func TestAMisreadBodyIsHidden(t *testing.T) {
+	rs := rules(t, Spec{Fields: []string{"手机"}})
+	const cutUTF8, inGBK = "{\"手机\":\"S\",\"note\":\"订\xe5\x8dSO-1\"}", "{\"\xca\xd6\xbb\xfa\":\"S\"}"
+	for declared, body := range map[string]string{"gbk": cutUTF8, "iso-8859-2": cutUTF8, "windows-1252": inGBK} {
+		t.Run(declared, func(t *testing.T) {
+			charsettest.DeclareBodies(t, declared)
+			if v := rs.Apply(stored("orders", body), nil); StateOf(v) != BodyHidden {
+				t.Errorf("got %q", v.Body())
+			}
+		})
+	}
+}
+
 // FuzzBody checks the masked text against the standard decoder.
 func FuzzBody(f *testing.F) {
 	for body := range bodyCases {

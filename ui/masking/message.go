@@ -114,8 +114,21 @@ func (r *Rule) MaskBody(v message.View, schema *bodies.Schema, matched func(fiel
 			text = other
 		}
 	}
+	if b.Encoding != "" && r.isMisread(b.Plain, text) {
+		return nil
+	}
 	masked, _ := (&jsonMasker{paths: r.paths, matched: matched}).value(nil, text)
 	return masked
+}
+
+// isMisread reports whether the rule finds more fields in a body as damaged UTF-8, or as GBK, than in its converted text. Such a body
+// can be valid in the declared encoding too, with garbled names.
+func (r *Rule) isMisread(body, converted []byte) bool {
+	asGBK, _ := charset.GBK.Decode(body, false)
+	return slices.ContainsFunc([][]byte{bytes.ToValidUTF8(body, nil), asGBK}, func(other []byte) bool {
+		other = bytes.TrimSpace(other)
+		return json.Valid(other) && r.countMatches(other) > r.countMatches(converted)
+	})
 }
 
 func hasChinese(name string) bool {

@@ -106,8 +106,8 @@ func TestInvalidConditions(t *testing.T) {
 	}
 }
 
-// Text is found in any letter case and however a JSON encoder has escaped it, and its excerpt is valid.
-// Text is found wherever a body has its bytes, whatever precedes it and whichever encoding is declared.
+// Text is found in any letter case and however a JSON encoder has escaped it, whatever precedes it and whichever encoding is
+// declared. Its excerpt is valid.
 func FuzzFind(f *testing.F) {
 	f.Add("before \\u", "<Zü\"rich>\u2028@[`{", "\\ud83d 订单\xff")
 	f.Add("0", "Zü", "\\ud83d 订\xe5\x8dd ")
