@@ -51,7 +51,11 @@ func (o *S3) setQuery(query string) error {
 func (o *S3) resolve(host string) (region string, pathStyle bool, err error) {
 	// The name comes before the environment, because a regional endpoint serves no other region.
 	named := regionInName(host)
-	region = cmp.Or(o.Region, named, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+	inEnvironment := cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+	region = cmp.Or(o.Region, named, inEnvironment)
+	if strings.HasPrefix(named, "accelerate") { // this one serves all regions
+		region = cmp.Or(o.Region, inEnvironment, named)
+	}
 	// A bucket at Amazon may be in another region than the profile's.
 	if isOtherStore := named == "" && o.Endpoint != amazonEndpoint; isOtherStore {
 		region = cmp.Or(region, activeProfile(context.Background()).Region, defaultRegion)

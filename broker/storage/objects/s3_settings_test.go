@@ -81,3 +81,12 @@ func TestAddressingAndRegion(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAcceleratedEndpointKeepsTheRegionOfTheEnvironment(t *testing.T) {
+	t.Setenv("AWS_REGION", "cn-hangzhou")
+	for _, host := range []string{"oss-accelerate.aliyuncs.com", "cos.accelerate.myqcloud.com"} {
+		if region, pathStyle, err := (&S3{Endpoint: host}).resolve(host); region != "cn-hangzhou" || pathStyle || err != nil {
+			t.Errorf("%s: got the region %q, path style %v: %v", host, region, pathStyle, err)
+		}
+	}
+}
