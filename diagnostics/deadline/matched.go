@@ -3,21 +3,15 @@ package deadline
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/contrailmq/contrail/diagnostics/flows"
 	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// maxMessages limits the messages of one check for follow-ups, whose IDs it keeps in memory.
-const maxMessages = 4_000_000
-
-var errTooManyMessages = fmt.Errorf("%w: it compares more than %d messages", trail.ErrTooLarge, maxMessages)
-
 // Matched checks that each key or business ID of the messages of q appeared in a later step, from q.WithinMicros before the message
 // was stored until as long after it. A scheduled or transactional follow-up counts from its delivery. Messages without such a value
-// are left out, and those with the same ID count once.
+// are left out.
 func Matched(ctx context.Context, t Trail, q Query, f followup.Expectation) (Result, error) {
 	if f.ByID() && t.IDHasher() == nil {
 		return Result{Unknown: NoIDs}, nil
@@ -64,15 +58,7 @@ func match(ctx context.Context, t Trail, q *Query, f followup.Expectation, field
 	join.FromMicros, join.ToMicros = q.stored()
 	wait := followup.Wait{NowMicros: q.ToMicros}
 	wait.UsualMicros = q.WithinMicros + 1 // the moment of the deadline is still in time
-	counted := map[uint64]bool{}
 	err = join.Run(ctx, t, func(c *followup.Case) error {
-		id := trail.KeyHash(c.ID)
-		if counted[id] {
-			return nil
-		}
-		if counted[id] = true; len(counted) > maxMessages {
-			return errTooManyMessages
-		}
 		wait.Gaps = c.Unindexed
 		switch {
 		case c.Expected == 0:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/flows"
+	"github.com/contrailmq/contrail/diagnostics/followup"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -189,7 +190,7 @@ func (f *Flows) describe(l *flows.WatchedLink, stop *Stop, stops []Stop, arrival
 // isUnderway reports whether a key could still arrive by itself at a time.
 func (f *Flows) isUnderway(l *flows.WatchedLink, stop *Stop, groups []string, atMicros int64) bool {
 	wasJustDelivered := slices.ContainsFunc(stop.holdings, func(h holding) bool {
-		return slices.Contains(groups, h.group) && h.from+l.UsualMicros > f.NowMicros
+		return slices.Contains(groups, h.group) && followup.Pace{UsualMicros: l.UsualMicros}.IsUnderway(h.from, f.NowMicros)
 	})
 	return wasJustDelivered || l.IsUnderway(stop.visible.AppendedMicros, atMicros)
 }

@@ -24,10 +24,16 @@ const (
 // A recheck is the current state of the keys of some messages.
 type recheck struct {
 	history *flows.History
-	stopped map[string]bool // the IDs of the messages whose keys are still missing; nil for all
+	// stopped has the keys that are still missing by message ID, or is nil for all. Several messages can have one ID.
+	stopped map[string][][]string
 	at      time.Time
 	// incomplete reports that some keys count as arrived only because they may have.
 	incomplete bool
+}
+
+// isStopped reports whether the keys of a message are still missing.
+func (c *recheck) isStopped(m *trail.Message) bool {
+	return c.stopped == nil || slices.ContainsFunc(c.stopped[m.ID], func(keys []string) bool { return slices.Equal(keys, m.Keys) })
 }
 
 // outcome returns why a message must not be delivered, or "". A nil recheck allows every message.
@@ -35,7 +41,7 @@ func (c *recheck) outcome(m *trail.Message) string {
 	switch {
 	case c == nil:
 		return ""
-	case c.stopped != nil && !c.stopped[m.ID]:
+	case !c.isStopped(m):
 		return Arrived
 	case c.history.IsUnderway(m.AppendedMicros, c.at.UnixMicro()):
 		return Underway
@@ -64,7 +70,7 @@ func (s *Sources) history(ctx context.Context, j *Job) (*flows.History, error) {
 
 // recheck checks the keys of some of a job's messages.
 func (s *Sources) recheck(ctx context.Context, j *Job, h *flows.History, messages []trail.Message) (*recheck, error) {
-	c, ids := &recheck{history: h, stopped: map[string]bool{}, at: time.Now()}, make([]string, len(messages))
+	c, ids := &recheck{history: h, stopped: map[string][][]string{}, at: time.Now()}, make([]string, len(messages))
 	for i := range messages {
 		ids[i] = messages[i].ID
 	}
@@ -78,7 +84,8 @@ func (s *Sources) recheck(ctx context.Context, j *Job, h *flows.History, message
 		return nil, errBehind
 	}
 	for i := range found.Messages {
-		c.stopped[found.Messages[i].ID] = true
+		m := &found.Messages[i]
+		c.stopped[m.ID] = append(c.stopped[m.ID], m.Keys)
 	}
 	c.incomplete = found.Incomplete
 	return c, nil

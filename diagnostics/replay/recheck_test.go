@@ -34,17 +34,18 @@ func (f *flow) Select(_ context.Context, q *trail.Selection, _ *trail.Message) (
 
 // ScanSteps gives each message its ID as a key, and adds an order from the time when the step still worked.
 func (f *flow) ScanSteps(_ context.Context, q trail.StepScan, visit func(*trail.Message) error) (err error) {
-	var m trail.Message
+	var row trail.Message
 	add := func(id, topic string, at int64) {
 		if topic == q.Steps[0].Topic && q.FromMicros <= at && at < q.ToMicros {
-			m.ID, m.Keys, m.AppendedMicros = id, []string{id}, at
-			err = cmp.Or(err, visit(&m))
+			row.ID, row.Keys, row.AppendedMicros = id, []string{id}, at
+			err = cmp.Or(err, visit(&row))
 		}
 	}
 	add("earlier", "orders", 1)
 	add("earlier", "bookings", 1)
 	f.locked(func() {
 		for _, m := range f.messages {
+			row.Broker, row.Position = m.Broker, m.Position
 			add(m.ID, "orders", max(m.AppendedMicros, 1))
 			at, arrives := f.copies[m.Position]
 			if !arrives || f.isFiltered != nil && f.isFiltered(m.Position) {

@@ -90,6 +90,7 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 		Query: trail.Query{ID: sel.ID, Key: sel.Key, Field: field, Tag: sel.Tag, ProducerGroup: sel.ProducerGroup, Client: sel.Client,
 			Group: sel.DeliveredTo, Trace: sel.Trace, State: sel.State, Error: sel.Error, FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}}
 	chunks := [][]string{nil}
+	isWanted := func(*trail.Message) bool { return true }
 	switch sel.By {
 	case SelectIDs:
 		chunks[0] = []string{}
@@ -97,12 +98,13 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 			chunks[0] = append(chunks[0], parse.Spellings(id)...)
 		}
 	case SelectUnfollowed:
-		ids, complete, err := s.unfollowed(ctx, sel, j.startedMicros(), among)
+		stopped, complete, err := s.unfollowed(ctx, sel, j.startedMicros(), among)
 		if err != nil {
 			return out, selectionError(sel, err)
 		}
 		q.Query.ToMicros = cmp.Or(j.startedMicros(), time.Now().UnixMicro())
-		chunks, out.Incomplete = slices.Collect(slices.Chunk(ids, idsPerQuery)), !complete
+		chunks, out.Incomplete = slices.Collect(slices.Chunk(stopped.ids(), idsPerQuery)), !complete
+		isWanted = stopped.has
 	case SelectEffect:
 		ids, complete, err := s.affected(ctx, j)
 		if err != nil {
@@ -117,7 +119,12 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, fiel
 			if err != nil {
 				return out, selectionError(sel, err)
 			}
-			if out.Messages = append(out.Messages, page...); len(out.Messages) > MaxMessages {
+			for i := range page {
+				if isWanted(&page[i]) {
+					out.Messages = append(out.Messages, page[i])
+				}
+			}
+			if len(out.Messages) > MaxMessages {
 				return out, errTooMany
 			}
 			if len(page) < trail.HistoryRows {

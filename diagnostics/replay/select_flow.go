@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -41,10 +42,25 @@ func (s *Selection) checkPrefixChanges() error {
 	return nil
 }
 
-// unfollowed returns the IDs of the messages of which no value had reached the next step by a time, or by now if that is 0. It checks
-// only some IDs, unless among is nil. It leaves out the messages that are not indexed, and those whose follow-up may not be or may
-// have another prefix. complete is false if there may be any.
-func (s *Sources) unfollowed(ctx context.Context, sel *Selection, untilMicros int64, among []string) (ids []string, complete bool, err error) {
+// stoppedSet holds the messages of which no value has reached the next step, by ID. A producer can give one ID to several messages.
+type stoppedSet map[string][]*followup.Case
+
+func (all stoppedSet) ids() []string { return slices.Sorted(maps.Keys(all)) }
+
+// has reports whether a stored copy is one of the messages, or a retry or a dead letter with the ID and the keys of one.
+func (all stoppedSet) has(m *trail.Message) bool {
+	return slices.ContainsFunc(all[m.ID], func(c *followup.Case) bool {
+		if m.Owner() != "" {
+			return slices.Equal(c.Keys, m.Keys)
+		}
+		return c.Broker == m.Broker && c.Position == m.Position
+	})
+}
+
+// unfollowed returns the messages of which no value had reached the next step by a time, or by now if that is 0. It checks only some
+// IDs, unless among is nil. It leaves out the messages that are not indexed, and those whose follow-up may not be or may have another
+// prefix. complete is false if there may be any.
+func (s *Sources) unfollowed(ctx context.Context, sel *Selection, untilMicros int64, among []string) (_ stoppedSet, complete bool, err error) {
 	join := &followup.Join{Step: trail.FlowStep{Topic: sel.Topic, Tag: sel.Tag}, Expectation: sel.followUp(),
 		FromMicros: sel.FromMicros, ToMicros: sel.ToMicros, AcceptsUndelivered: true, SkipsArrived: true}
 	join.UntilMicros = untilMicros
@@ -61,19 +77,25 @@ func (s *Sources) unfollowed(ctx context.Context, sel *Selection, untilMicros in
 	if err != nil {
 		return nil, false, err
 	}
+	sorted := slices.Sorted(slices.Values(among))
+	isOther := func(c *followup.Case) bool {
+		_, isAmong := slices.BinarySearch(sorted, c.ID)
+		return among != nil && !isAmong
+	}
+	if !join.ByID() { // for business IDs, the number of all stopped ones shows whether unindexed messages can explain them
+		stopped = slices.DeleteFunc(stopped, isOther)
+	}
 	doubted, complete, err := s.mayHaveArrived(ctx, sel, join, stopped)
 	if err != nil {
 		return nil, false, err
 	}
-	among = slices.Sorted(slices.Values(among))
+	certain := stoppedSet{}
 	for _, c := range stopped {
-		_, isAmong := slices.BinarySearch(among, c.ID)
-		if !doubted[c.ID] && (among == nil || isAmong) {
-			ids = append(ids, c.ID)
+		if !doubted[c.ID] && !isOther(c) {
+			certain[c.ID] = append(certain[c.ID], c)
 		}
 	}
-	slices.Sort(ids)
-	return slices.Compact(ids), complete, nil
+	return certain, complete, nil
 }
 
 // whollyMissing returns the messages of which no value has a follow-up. Replaying one that has could repeat its effect.

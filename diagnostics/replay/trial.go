@@ -114,7 +114,7 @@ func (w *work) awaitTrialKey(ctx context.Context) error {
 		return err
 	}
 	switch {
-	case slices.ContainsFunc(tried, func(m trail.Message) bool { return !c.stopped[m.ID] }):
+	case slices.ContainsFunc(tried, func(m trail.Message) bool { return len(c.stopped[m.ID]) == 0 }):
 		return w.save(ctx, func(j *Job) { j.State = Running })
 	case h.IsUnderway(w.trialConsumed.UnixMicro(), c.at.UnixMicro()):
 		return nil

@@ -126,14 +126,14 @@ func TestUnmatched(t *testing.T) {
 		add("never", "orders", 10, "never")
 		add("refund", "refunds", 11, "never")
 		add("one-of-two", "orders", 10, "prompt", "never")
-		add("never", "orders", 11, "never") // the producer sent it twice
+		add("never", "orders", 11, "prompt") // another message with that ID must not hide the miss
 		add("keyless", "orders", 10)
 		add("too-new", "orders", 60, "never")
 	})
 	q := firstMinute
 	q.FromMicros, q.ToMicros, q.WithinMicros = at+30*second, at+90*second, 30*second
 	r, got := missedIn(t, s, q, followup.Expectation{In: []trail.FlowStep{{Topic: "payments"}}})
-	if total, missed := r.Sum(); r.Unknown != "" || total != 8 || missed != 4 || !slices.Equal(got, []string{"never", "one-of-two", "slow", "stale"}) {
+	if total, missed := r.Sum(); r.Unknown != "" || total != 9 || missed != 4 || !slices.Equal(got, []string{"never", "one-of-two", "slow", "stale"}) {
 		t.Errorf("got %d of %d missed (%q), unknown %q", missed, total, got, r.Unknown)
 	}
 }

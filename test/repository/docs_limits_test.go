@@ -275,7 +275,7 @@ var limits = []struct {
 		{"Tags of a topic that can be steps", "diagnostics/flows.maxTags", plain},
 		{"Steps in a funnel", "diagnostics/flows.MaxRows", plain},
 		{"Keys in a list of stopped keys", "diagnostics/flows.MaxStopped", plain},
-		{"Messages that a rule `unmatched` checks at once", "diagnostics/deadline.maxMessages", plain},
+		{"Occurrences of reused keys that a rule `unmatched` compares at once", "diagnostics/followup.maxSightings", plain},
 		{"Consumer groups whose outcomes are read for a step without a known group", "diagnostics/flows.maxJudged", plain},
 		{"Steps that a key's page can show as missed", "diagnostics/flows.maxWatched", plain},
 		{"Changes of a prefix in one step", "tracing/trail.MaxPrefixChanges", plain},

@@ -136,27 +136,32 @@ func (s lifecycles) countEndings(ctx context.Context, failures scan, deadTopic s
 		ofGroup, at int64
 		errors      []trail.HandlerError
 	}
-	var id string
 	var row attempt
 	var e trail.HandlerError
-	var last fold[string, attempt]
-	keepLast := func(kept, other *attempt) {
-		switch order := cmp.Or(cmp.Compare(other.ofGroup, kept.ofGroup), cmp.Compare(other.at, kept.at)); {
-		case order > 0:
-			*kept = *other
-		case order == 0:
-			kept.errors = append(kept.errors, other.errors...)
+	var message, current int64
+	var last attempt
+	counts := map[string]int64{}
+	countLast := func() {
+		if len(last.errors) > 0 {
+			counts[attempts.Rank(last.errors)[0].ID]++
 		}
 	}
-	err = s.ofReports().each(ctx, failures.and(ofDead), func() {
-		row.errors = []trail.HandlerError{e}
-		last.add(id, &row, keepLast)
-	}, col.ID.To(&id), isSurelyOfGroup.Number().To(&row.ofGroup), col.At.Max(&row.at), col.ErrorID.To(&e.ID), col.ErrorSource.To(&e.Source),
-		col.ErrorType.To(&e.Type), col.ErrorPlace.To(&e.Place), col.ErrorAt.Max(&e.AtMicros))
-	counts := map[string]int64{}
-	for _, a := range last.values {
-		counts[attempts.Rank(a.errors)[0].ID]++
-	}
+	// The order brings a message's rows together, so that a million dead letters need no memory.
+	hashedID := col.ID.Measure("toInt64(cityHash64($1))", cityHash)
+	err = s.ofReports().each(ctx, failures.and(ofDead).first(0, ascending(hashedID)), func() {
+		if message != current {
+			countLast()
+			current, last = message, attempt{}
+		}
+		switch order := cmp.Or(cmp.Compare(row.ofGroup, last.ofGroup), cmp.Compare(row.at, last.at)); {
+		case order > 0:
+			last = attempt{row.ofGroup, row.at, []trail.HandlerError{e}}
+		case order == 0:
+			last.errors = append(last.errors, e)
+		}
+	}, hashedID.To(&message), isSurelyOfGroup.Number().To(&row.ofGroup), col.At.Max(&row.at), col.ErrorID.To(&e.ID),
+		col.ErrorSource.To(&e.Source), col.ErrorType.To(&e.Type), col.ErrorPlace.To(&e.Place), col.ErrorAt.Max(&e.AtMicros))
+	countLast()
 	return counts, err
 }
 

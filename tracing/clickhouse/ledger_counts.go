@@ -139,48 +139,85 @@ func (reader *Reader) CountFailed(ctx context.Context, q trail.LedgerQuery, boun
 	if err != nil {
 		return nil, err
 	}
-	var of original
-	var f failure
-	failures := &fold[original, failure]{}
-	err = s.each(ctx, copiesOf(q), func() { failures.add(of, &f, (*failure).add) },
-		append(f.fields(unnamed), col.Broker.To(&of.broker), originPosition.To(&of.position))...)
-	if err == nil && slices.ContainsFunc(failures.values, func(f failure) bool { return f.failed > 0 && f.loose > 0 }) {
-		failures, err = s.failuresByID(ctx, q)
-	}
 	bounds = slices.Sorted(slices.Values(bounds))
 	var counts fold[trail.FailedCount, trail.FailedCount]
-	for i, of := range failures.keys {
-		if failures.values[i].failed == 0 {
-			continue
+	anyLoose := false
+	count := func(of original, f *failure) {
+		if f.failed == 0 {
+			return
 		}
-		key := trail.FailedCount{Broker: of.broker, Bound: -1, Dead: failures.values[i].newest%2 == 1}
+		anyLoose = anyLoose || f.loose > 0
+		key := trail.FailedCount{Broker: of.broker, Bound: -1, Dead: f.newest%2 == 1}
 		if after, _ := slices.BinarySearch(bounds, of.position+1); after > 0 {
 			key.Bound = bounds[after-1]
 		}
 		counts.at(key, func() trail.FailedCount { return key }).Messages++
 	}
+	var of original
+	fields := []expr.Output{col.Broker.To(&of.broker), originPosition.To(&of.position)}
+	err = eachFailure(ctx, s, copiesOf(q), unnamed, &of, fields, count)
+	if err == nil && anyLoose {
+		counts = fold[trail.FailedCount, trail.FailedCount]{}
+		err = s.failuresByID(ctx, q, count)
+	}
 	return counts.values, err
 }
 
-// failuresByID finds the original of each of the group's copies by its message ID.
-func (s ledgers) failuresByID(ctx context.Context, q trail.LedgerQuery) (*fold[original, failure], error) {
-	var id string
+// eachFailure sums up the copies that have the same key, which fields sets. Millions of messages can fail, so it keeps only the sums
+// of the newest rows, which the server does not group.
+func eachFailure[K comparable](ctx context.Context, s ledgers, copies scan, unnamed expr.Bool, key *K, fields []expr.Output, visit func(K, *failure)) error {
 	var f failure
-	var byID fold[string, failure]
-	byOriginal := &fold[original, failure]{}
-	err := s.each(ctx, copiesOf(q), func() { byID.add(id, &f, (*failure).add) }, append(f.fields(expr.False), col.ID.To(&id))...)
+	outputs := append(f.fields(unnamed), fields...)
+	groupedTo, err := s.groupedTo(ctx, &copies, outputs)
 	if err != nil {
-		return byOriginal, err
+		return err
+	}
+	grouped, newest := copies, copies
+	grouped.to, newest.from = groupedTo, max(copies.from, groupedTo)
+	var sums fold[K, failure]
+	if err := s.each(ctx, newest, func() { sums.add(*key, &f, (*failure).add) }, outputs...); err != nil {
+		return err
+	}
+	err = s.each(ctx, grouped, func() {
+		if i, hasNewer := sums.index[*key]; hasNewer {
+			sums.values[i].add(&f)
+		} else {
+			visit(*key, &f)
+		}
+	}, outputs...)
+	for i, key := range sums.keys {
+		visit(key, &sums.values[i])
+	}
+	return err
+}
+
+// maxLooseFailures limits the messages whose copies are matched by ID. Each takes about 100 bytes.
+const maxLooseFailures = 1_000_000
+
+// failuresByID visits the original of each of the group's copies, which it finds by its message ID.
+func (s ledgers) failuresByID(ctx context.Context, q trail.LedgerQuery, visit func(original, *failure)) error {
+	var id string
+	byID := map[string]failure{}
+	err := eachFailure(ctx, s, copiesOf(q), expr.False, &id, []expr.Output{col.ID.To(&id)}, func(id string, f *failure) {
+		if len(byID) <= maxLooseFailures {
+			byID[id] = *f
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if len(byID) > maxLooseFailures {
+		return fmt.Errorf("%w: more than %d messages have failed, and clients have stored some retries", trail.ErrTooLarge, maxLooseFailures)
 	}
 	hasCopies, err := s.withIDOf(ctx, copiesOf(q))
 	if err != nil {
-		return byOriginal, err
+		return err
 	}
 	var of original
-	return byOriginal, s.each(ctx, storedIn(q).and(hasCopies).streamed(), func() {
-		if i, isFirst := byID.index[id]; isFirst {
-			byOriginal.add(of, &byID.values[i], (*failure).add)
-			delete(byID.index, id) // a message that was sent twice counts once
+	return s.each(ctx, storedIn(q).and(hasCopies).streamed(), func() {
+		if f, isFirst := byID[id]; isFirst {
+			visit(of, &f)
+			delete(byID, id) // a message that was sent twice counts once
 		}
 	}, col.Broker.To(&of.broker), col.Position.To(&of.position), col.ID.To(&id))
 }

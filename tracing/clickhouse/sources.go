@@ -10,12 +10,11 @@ import (
 // A query names each table with a parameter. The Reader's scope decides which rows, columns and shards the
 // parameter stands for, so a query cannot forget a restriction or a masking rule.
 const (
-	messagesTable    = "{messages:Table}"
-	deliveriesTable  = "{deliveries:Table}"
-	settlementsTable = "{settlements:Table}"
-	eventsTable      = "{happenings:Table}"
-	shipLogTable     = "{ship_log:Table}"
-	minutesTable     = "{" + RollupTable + ":Table}"
+	messagesTable   = "{messages:Table}"
+	deliveriesTable = "{deliveries:Table}"
+	eventsTable     = "{happenings:Table}"
+	shipLogTable    = "{ship_log:Table}"
+	minutesTable    = "{" + RollupTable + ":Table}"
 )
 
 func tableParam(name string) string { return "{" + name + ":Table}" }
