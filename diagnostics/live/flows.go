@@ -28,6 +28,8 @@ const (
 	watchCost       = 100
 	faultyWatchCost = 20
 	maxWatchPause   = 5 * time.Minute
+	// The looks go on for this long after the last message. A burst can end between two of them, and its keys are overdue only later.
+	watchAfterTraffic = 2 * maxWatchPause
 )
 
 // Flows looks for the steps that have stopped following. The leader of the meta group does that for all consoles, even if
@@ -60,6 +62,7 @@ func (f *Flows) Findings() []findings.Finding {
 func (f *Flows) Run(ctx context.Context, rows *replicas.Set) {
 	defer recoverDiagnosis(f.Groups.Log)
 	var w flows.Watcher
+	var seen traffic
 	for started, next := time.Now(), time.Now().Add(firstWatch); ; {
 		// A new result waits for the next tick, at which the other nodes copy it. All consoles thus change together.
 		f.publish(w)
@@ -68,10 +71,12 @@ func (f *Flows) Run(ctx context.Context, rows *replicas.Set) {
 			return
 		case <-time.After(adoptDelay):
 		}
+		seen.note(f.Diagnosis.Report.Load(), time.Now())
+		isIdle := !w.HasFaults() && !seen.isRecent(time.Now()) // an idle node leaves its trail alone
 		if copied, ok := f.ofLeader(ctx); ok {
 			w = copied
 			f.publish(w)
-		} else if began := time.Now(); began.After(next) && f.isWanted() {
+		} else if began := time.Now(); began.After(next) && f.isWanted() && !isIdle {
 			f.watch(ctx, rows, &w)
 			cost := time.Duration(watchCost)
 			if w.HasFaults() { // someone is probably watching the counts
@@ -87,6 +92,24 @@ func (f *Flows) Run(ctx context.Context, rows *replicas.Set) {
 	}
 }
 
+// traffic remembers when the cluster last received messages.
+type traffic struct {
+	last      time.Time
+	isUnknown bool // there is no report, as on a node without a console or alerts
+}
+
+func (t *traffic) note(r *findings.Report, now time.Time) {
+	t.isUnknown = r == nil
+	if r != nil && r.HasTraffic() {
+		t.last = now
+	}
+}
+
+// isRecent reports whether there may be keys that no look has judged yet.
+func (t *traffic) isRecent(now time.Time) bool {
+	return t.isUnknown || now.Sub(t.last) < watchAfterTraffic
+}
+
 // serve returns the result of this node's watcher to another node.
 func (f *Flows) serve(context.Context, *groups.Replica, groups.Args) (*flows.Watcher, *service.Error) {
 	f.readAt.Store(time.Now().UnixNano())
@@ -95,7 +118,7 @@ func (f *Flows) serve(context.Context, *groups.Replica, groups.Args) (*flows.Wat
 
 // isWanted reports whether any console shows this node's result, or alerts depend on it.
 func (f *Flows) isWanted() bool {
-	evaluatesAlerts := f.Alerts && f.Groups.Leader(f.Groups.Meta()) == f.Groups.Self
+	evaluatesAlerts := f.Alerts && f.Groups.LeadsMeta()
 	return f.Console || evaluatesAlerts || time.Since(time.Unix(0, f.readAt.Load())) < watchInterval
 }
 
@@ -110,7 +133,7 @@ func (f *Flows) Result() *flows.Watcher { return f.result.Load() }
 // ofLeader returns the watcher of the meta group's leader, if that is another node.
 func (f *Flows) ofLeader(ctx context.Context) (flows.Watcher, bool) {
 	meta := f.Groups.Meta()
-	if leader := f.Groups.Leader(meta); leader != 0 && leader != f.Groups.Self && f.Console {
+	if leader := f.Groups.Leader(meta); leader != 0 && !f.Groups.LeadsMeta() && f.Console {
 		if w, err := f.read.OnNode(ctx, f.Groups, meta, leader, groups.Args{}); err == nil && w != nil {
 			return *w, true
 		}
@@ -119,10 +142,6 @@ func (f *Flows) ofLeader(ctx context.Context) (flows.Watcher, bool) {
 }
 
 func (f *Flows) watch(ctx context.Context, rows *replicas.Set, w *flows.Watcher) {
-	// An idle node leaves its trail alone. A node without a console or alerts has no traffic report, so it always checks.
-	if r := f.Diagnosis.Report.Load(); !w.HasFaults() && r != nil && !r.HasTraffic() {
-		return
-	}
 	ctx, cancel := context.WithTimeout(trail.Pin(ctx), watchTimeout)
 	defer cancel()
 	reader, b := rows.Read(trail.Everything), f.View.Fresh()

@@ -91,3 +91,20 @@ func TestAFlowAcrossTeams(t *testing.T) {
 	call[any](f, "admin", `/topics/omega-booked/masking {"rule":{"keys":true}}`)
 	hidesBookings("admin")
 }
+
+// A single node has no ID, so it cannot tell by the leader's ID that it has to watch for itself.
+func TestASingleNodeWatchesItsFlows(t *testing.T) {
+	f := newTeamFixture(t)
+	f.administer("alpha", `/definitions/apply {"mode":"create","topics":[{"name":"alpha-paid","queues":1},{"name":"omega-booked","queues":1}]}`)
+	c := f.consumers[len(f.consumers)-1]
+	for i := range 50 {
+		name := strconv.Itoa(1000 + 7*i)
+		c.send("shop", "alpha-paid", name, 0)
+		if name != "1315" {
+			c.send("shop", "omega-booked", name, 0)
+		}
+	}
+	testenv.Eventually(t, "the first look, a minute after the start", func() bool {
+		return len(call[api.KeyJourney](f, "admin", "/keys/shop-key-1315").Unreached) > 0
+	})
+}
