@@ -295,8 +295,8 @@ cli.difference:
   en: "What sets them apart: {stopped:percent} of their messages {text} ({arrived:percent} for the keys that arrived)."
   zh: "它们的特征：{stopped:percent} 的消息{text}（已到达的 Key 中为 {arrived:percent}）。"
 cli.replay:
-  en: "Once the consumer is fixed, replay those that were consumed. Its handler then runs again from the start: {command}"
-  zh: "修复消费者后，可重放已消费的消息，处理程序会从头再执行一次：{command}"
+  en: "Once the consumer is fixed, replay those that were consumed. That leaves out a message of which another key has arrived. The handler then runs again from the start: {command}"
+  zh: "修复消费者后，可重放已消费的消息（另有 Key 已到达的消息不会重放），处理程序会从头再执行一次：{command}"
 cli.replay-doubtful:
   en: "Replay them only after that check, and once the consumer is fixed: {command}"
   zh: "仅在完成上述检查并修复消费者后才可重放：{command}"

@@ -51,7 +51,7 @@ func admit(c *call.Call, op *Operation) error {
 	switch {
 	case user == nil:
 		return nil
-	case op.needs.users == changers && !user.MayChange && user.TokenID != "":
+	case op.needs.users == changers && user.IsLimitedByToken:
 		readOnly.Detail, readOnly.Next = "token "+user.TokenID+" of user "+user.Name, "use a token that may make changes"
 		return readOnly
 	case op.needs.users == changers && !user.MayChange:

@@ -60,6 +60,9 @@ func TestTokensHaveTheirUsersRights(t *testing.T) {
 			t.Errorf("%s: GET %d and POST %d %s, want %d and %d", x.secret, got.Code, posted.Code, posted.Body, x.get, x.post)
 		}
 	}
+	for secret, advice := range map[string]string{readOnly.Secret: "use a token that", anns.Secret: "ask for the Update permission"} {
+		wantProblem(t, post(c, "/cluster/nodes/1/drain", "{}", bearer(secret)...), 403, advice)
+	}
 	stored, _ := json.Marshal(r.Current().All())
 	if secret := full.Secret[strings.LastIndex(full.Secret, "_")+1:]; strings.Contains(string(stored), secret) {
 		t.Error("the registry holds the secret")

@@ -198,15 +198,18 @@ func (r Rules) DropPolicies(name string, defaults bool, resource string) (Rules,
 		u.Policies, u.Defaults = nil, nil
 		return r.with(i, true, u)
 	}
-	p, err := parseResource(trimResource(resource))
-	if err != nil {
+	if _, err := parseResource(trimResource(resource)); err != nil {
 		return r, err
 	}
 	list := u.list(defaults)
-	*list = slices.DeleteFunc(slices.Clone(*list), func(o Policy) bool {
-		return trimResource(o.Resource) == p.String()
-	})
+	*list = slices.DeleteFunc(slices.Clone(*list), func(o Policy) bool { return IsSameResource(o.Resource, resource) })
 	return r.with(i, true, u)
+}
+
+// IsSameResource reports whether the resource of a policy is the one that a user has written.
+func IsSameResource(stored, written string) bool {
+	p, err := parseResource(trimResource(written))
+	return err == nil && trimResource(stored) == p.String()
 }
 
 func (u *User) list(defaults bool) *[]Policy {

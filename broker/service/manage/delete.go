@@ -131,7 +131,8 @@ func (c *contents) planTopic(step *Step) error {
 		return errMissing
 	}
 	if _, owned := message.OwnerOf(t.Name); owned {
-		return errors.New("it holds a consumer group's retries or dead letters, and is deleted with that group")
+		return errors.New("it holds a consumer group's retries or dead letters, and is deleted with that group; " +
+			"to let dead letters expire, mark them as handled (contrail dlq mark)")
 	}
 	if t.System {
 		return errors.New("it is a system topic")

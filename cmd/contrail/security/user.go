@@ -146,14 +146,22 @@ func (a *userClient) setTeams(name string, teams []string) error {
 	return a.change(name, transport.UserChange{Act: api.AccessTeams, Teams: teams}, "teams of user "+name+": "+cli.ListOrDash(teams))
 }
 
-// delete first checks that the user exists, so that a mistyped name is not reported as deleted.
-func (a *userClient) delete(name string) error {
+func (a *userClient) find(name string) (*api.AccessUser, error) {
 	users, err := a.cluster.Users()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if !slices.ContainsFunc(users, func(u api.AccessUser) bool { return u.Name == name }) {
-		return fmt.Errorf("user %s does not exist", name)
+	i := slices.IndexFunc(users, func(u api.AccessUser) bool { return u.Name == name })
+	if i < 0 {
+		return nil, fmt.Errorf("user %s does not exist", name)
+	}
+	return &users[i], nil
+}
+
+// delete first checks that the user exists, so that a mistyped name is not reported as deleted.
+func (a *userClient) delete(name string) error {
+	if _, err := a.find(name); err != nil {
+		return err
 	}
 	return a.change(name, transport.UserChange{Act: api.AccessDelete}, "user "+name+" deleted")
 }
@@ -183,16 +191,29 @@ func splitResources(args []string) (resources []string) {
 	return resources
 }
 
+// revoke first reads the user's policies, so that a mistyped resource is not reported as revoked.
 func (a *userClient) revoke(name string, args []string) error {
+	user, err := a.find(name)
+	if err != nil {
+		return err
+	}
+	hasPolicy := func(resource string) bool {
+		return slices.ContainsFunc(user.Policies, func(p api.AccessPolicy) bool {
+			return !p.Default && access.IsSameResource(p.Resource, resource)
+		})
+	}
 	resources := splitResources(args)
 	for _, arg := range args { // earlier versions stored a list as one resource
-		if strings.ContainsAny(arg, ",;") && !strings.Contains(strings.TrimSuffix(arg, "*"), "*") {
+		if strings.ContainsAny(arg, ",;") && hasPolicy(arg) {
 			resources = append(resources, arg)
 		}
 	}
 	for _, r := range resources {
-		change := transport.UserChange{Act: api.AccessRevoke, Resources: []string{r}}
-		if err := a.change(name, change, "revoked the policies of "+name+" for "+r); err != nil {
+		done := "revoked the policies of " + name + " for " + r
+		if !hasPolicy(r) {
+			done = "nothing was revoked: " + name + " has no policy of its own for " + r + "; to see its policies, run: contrail user list"
+		}
+		if err := a.change(name, transport.UserChange{Act: api.AccessRevoke, Resources: []string{r}}, done); err != nil {
 			return err
 		}
 	}

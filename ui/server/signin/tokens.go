@@ -82,7 +82,9 @@ func (s *tokenService) Verify(token string, from netip.Addr, now time.Time) (sou
 	if now.UnixMilli() >= t.ExpiresAt {
 		return reject("it expired at " + time.UnixMilli(t.ExpiresAt).UTC().Format(time.RFC3339))
 	}
-	user.TokenID, user.MayChange = id, user.MayChange && !t.ReadOnly
+	user.TokenID = id
+	user.IsLimitedByToken = user.MayChange && t.ReadOnly
+	user.MayChange = user.MayChange && !t.ReadOnly
 	return user, nil
 }
 

@@ -27,6 +27,8 @@ type User struct {
 	Teams []string
 	// TokenID identifies the API token with which the request was authenticated, if it was.
 	TokenID string
+	// IsLimitedByToken reports that the user may make changes, but that token may not.
+	IsLimitedByToken bool
 }
 
 func (u *User) Session() api.Session {

@@ -382,8 +382,12 @@ func (c *console) ChangeUser(name string, change UserChange) (generated string, 
 	}
 	for i, resource := range change.Resources {
 		change.Resource = resource
-		if err := c.post(path, change.AccessChange, &result); err != nil {
-			return "", fmt.Errorf("%s: %w (already changed for %d of %d resources)", resource, err, i, len(change.Resources))
+		err := c.post(path, change.AccessChange, &result)
+		if err != nil && i > 0 {
+			err = fmt.Errorf("%s: %w (already changed for %d of %d resources)", resource, err, i, len(change.Resources))
+		}
+		if err != nil {
+			return "", err
 		}
 	}
 	return "", nil
