@@ -105,7 +105,7 @@ func (s *Survey) measure(l *Link) *measurement {
 
 // linkIndex returns the index in which a link is measured. It depends only on the link's description, which may come from an earlier survey.
 func (s *Survey) linkIndex(l *Link, oneIn uint64) *index {
-	if !l.byID() && !l.changesPrefix() { // every such link gives a message the same names, so they share an index
+	if !l.byID() && !l.changesPrefix() { // a message has the same names in every such link, so they share an index
 		return s.keyIndex(oneIn)
 	}
 	f := l.FollowUp()

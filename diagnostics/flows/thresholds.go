@@ -2,7 +2,7 @@ package flows
 
 import "time"
 
-// This file has the numbers by which flows are judged. Limits on memory and time stand beside the code that they protect. A name that
+// This file has the numbers by which flows are judged. Limits on memory and time are beside the code that they protect. A name that
 // ends in OneIn is a share: 20 means one in twenty.
 
 // Evidence in general.
@@ -32,7 +32,7 @@ const (
 	// Keys are reused more than others from this factor on. For a ranking, reuse is rounded to 1/reuseSteps, so that noise is a tie.
 	moreReused = 1.1
 	reuseSteps = 10
-	// minHexKey is the length from which a hexadecimal key is random, so that its first letters are no prefix.
+	// minHexKey is the length from which a hexadecimal key is random, so that its first letters are not a prefix.
 	minHexKey = 16
 )
 
@@ -46,7 +46,7 @@ const (
 	winsOneIn     = 25
 	// rarerFamily is the factor by which one kind of key must link fewer messages than another to lose against it, whatever its quality.
 	rarerFamily = 4
-	// looselyOrdered is the share of pairs with reused keys that must be in order. Chance gives a half.
+	// looselyOrdered is the share of pairs with reused keys that must be in order. By chance, half are.
 	looselyOrdered = 0.75
 	// aboutHalf is the most keys that arrive if each message has a second key that is not passed on.
 	aboutHalf = 2.0 / 3
@@ -88,7 +88,7 @@ const (
 	maxColumnsOfValue = 60
 	// minSharedPercentage is the part of the smaller of two columns that they must share.
 	minSharedPercentage = 10
-	// keysBeside is the share of a topic's keys from which they stand beside a field, and therefore identify something else.
+	// keysBeside is the share of a topic's keys from which they occur together with a field, and therefore identify something else.
 	keysBeside = 0.8
 	// Small numbers also match a few values of other fields, so a field that matches rarerField times fewer than the best is ignored.
 	rarerField = 4

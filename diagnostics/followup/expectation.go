@@ -23,7 +23,7 @@ type Expectation struct {
 	Changes trail.PrefixChanges
 }
 
-// A Hasher gives a key the hash that it would have as a business ID. Any hash will do where no business IDs are involved.
+// A Hasher returns the hash that a key would have as a business ID. Any hash will do where no business IDs are involved.
 type Hasher interface{ Hash(value string) int64 }
 
 // ParseFields parses a list of fields that are separated by commas.

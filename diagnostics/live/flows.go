@@ -28,7 +28,7 @@ const (
 	watchCost       = 100
 	faultyWatchCost = 20
 	maxWatchPause   = 5 * time.Minute
-	// The looks go on for this long after the last message. A burst can end between two of them, and its keys are overdue only later.
+	// Checks continue for this long after the last message. A burst can end between two of them, and its keys are overdue only later.
 	watchAfterTraffic = 2 * maxWatchPause
 )
 

@@ -239,7 +239,7 @@ func (c *classifier) byMessages(ctx context.Context, spans []trail.Span, cursors
 	return err
 }
 
-// A listed is what the trail has at one offset. It is zero if the trail lacks the message.
+// A listed is the trail's message at one offset. It is zero if the trail lacks the message.
 type listed struct {
 	stored int64
 	tag    string

@@ -42,7 +42,7 @@ func (s *Selection) checkPrefixChanges() error {
 	return nil
 }
 
-// stoppedSet holds the messages of which no value has reached the next step, by ID. A producer can give one ID to several messages.
+// stoppedSet holds the messages of which no value has reached the next step, by ID. A producer can use one ID for several messages.
 type stoppedSet map[string][]*followup.Case
 
 func (all stoppedSet) ids() []string { return slices.Sorted(maps.Keys(all)) }

@@ -2,7 +2,7 @@ package clickhouse
 
 import "github.com/contrailmq/contrail/tracing/trail"
 
-// A Reader answers the questions of trail.Reader within a scope. It holds no rows: each question takes its own snapshot.
+// A Reader implements trail.Reader within a scope. It holds no rows: each question takes its own snapshot.
 type Reader struct {
 	*Store
 	scope      trail.Scope

@@ -20,7 +20,7 @@ import (
 // be rejected before any of it is applied.
 type Manager struct {
 	Brokers Brokers
-	// SeesGroupTopics says that the Catalog of Brokers includes retry and dead-letter topics. A plan may then create one,
+	// SeesGroupTopics is set if the Catalog of Brokers includes retry and dead-letter topics. A plan may then create one,
 	// which lets clients find its route before the first retry.
 	SeesGroupTopics bool
 }

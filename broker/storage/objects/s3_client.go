@@ -70,7 +70,7 @@ func (s *s3Store) bucketRegion(ctx context.Context, options s3.Options) string {
 	if err == nil {
 		region = aws.ToString(bucket.BucketRegion)
 	}
-	if region == "" { // the caller's request fails too, and tells why
+	if region == "" { // the caller's request fails too, and reports the cause
 		return defaultRegion
 	}
 	s.region.Store(&region)

@@ -99,7 +99,7 @@ func (n *topicCreator) extend(in transport.Selection, has map[string]catalog.Top
 	return err
 }
 
-// apply gives a topic or consumer group the given settings, and creates it in the selected broker groups that lack it.
+// apply changes the settings of a topic or consumer group, and creates it in the selected broker groups that lack it.
 func (w *client) apply(in transport.Selection, r manage.ApplyDefinitions, kind, name string,
 	given setting.Values) (manage.ResourceChange, error) {
 	values := setting.Values{"brokerGroups": strings.Join(manage.GroupNames(in.Chosen), ",")}

@@ -89,7 +89,7 @@ func (w *client) deleteGroup(out io.Writer, name string, apply bool) error {
 	return printDeletion(out, what, describeParked(loss.Parked, message.RetryPrefix+name), apply)
 }
 
-// delete returns what a deletion destroys. It previews the deletion first, because a preview reports an obstacle in fields.
+// delete returns the loss that a deletion causes. It previews the deletion first, because a preview reports an obstacle in fields.
 func (w *client) delete(in transport.Selection, r manage.DeleteDefinitions) (*manage.ResourceLoss, error) {
 	preview := r
 	preview.DryRun = true

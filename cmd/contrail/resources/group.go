@@ -48,7 +48,7 @@ func GroupCommand() *cobra.Command {
 	} {
 		c.AddCommand(connect.Rejects(sub, cli.BrokerGroupFlags...))
 	}
-	for _, sub := range []*cobra.Command{ // these have a --broker-group of their own, which goes with --queue
+	for _, sub := range []*cobra.Command{ // these have their own --broker-group, which goes with --queue
 		connect.Ignores(pauseCommand(), "lang", "unmask"), connect.Ignores(resumeCommand(), "lang", "unmask"),
 		connect.Ignores(unblockCommand(), "lang"),
 	} {

@@ -1,4 +1,4 @@
-// Package trailtest helps tests to stand in for the trail.
+// Package trailtest helps tests to fake the trail.
 package trailtest
 
 import (

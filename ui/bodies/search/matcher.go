@@ -124,7 +124,7 @@ func (m *Matcher) find(b *bodies.Body) (in []byte, at int) {
 	return m.finder.find(b.Plain)
 }
 
-// shouldConvert reports whether to search a body in the declared encoding too. found says whether its bytes have the text.
+// shouldConvert reports whether to search a body in the declared encoding too. found is set if its bytes have the text.
 func (m *Matcher) shouldConvert(body []byte, found bool) bool {
 	switch {
 	case m.encoding == charset.UTF8:

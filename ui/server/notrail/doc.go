@@ -1,2 +1,2 @@
-// Package notrail stands in for the trail on a node that keeps none.
+// Package notrail replaces the trail on a node that keeps none.
 package notrail

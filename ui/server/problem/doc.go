@@ -1,2 +1,2 @@
-// Package problem has the errors that the API returns. Each says what happened and what to do next.
+// Package problem has the errors that the API returns. Each has a cause and a next step.
 package problem

@@ -1,2 +1,2 @@
-// Package sources declares what the API's handlers can read and change, and who its users are. Package backend implements it.
+// Package sources declares the interfaces through which the API's handlers read and change a cluster, and its users. Package backend implements it.
 package sources

@@ -129,7 +129,7 @@ func (t *teamUser) dropHidden(in *inspect.BrokerGroup, group string, page *api.D
 }
 
 // addBusinessIDs adds the IDs of the dead letters without keys, which only the console knows. The list is useful without
-// them, so a failure is no error.
+// them, so a failure is ignored.
 func (t *teamUser) addBusinessIDs(in *inspect.BrokerGroup, group string, letters []inspect.DeadLetter) {
 	if !slices.ContainsFunc(letters, func(d inspect.DeadLetter) bool { return d.Keys == "" }) {
 		return

@@ -1,4 +1,4 @@
-// Package transport gives commands one interface to a cluster, whichever port their credentials allow (ADR 28).
+// Package transport is the one interface from commands to a cluster, whichever port their credentials allow (ADR 28).
 //
 // [BrokerPort] serves a user with a secret, [Console] an API token, and [TeamUser] a user who may not read the whole
 // cluster. Package connect chooses one before a command runs. All three return the same types, and package manage plans
@@ -70,7 +70,7 @@ type Messages interface {
 type Topology interface {
 	// Status returns the cluster as one node sees it.
 	Status() (inspect.Cluster, error)
-	// QueryReplicas adds what the other replicas report to v, or notes that they cannot be asked.
+	// QueryReplicas adds the reports of the other replicas to v, or notes that they cannot be asked.
 	QueryReplicas(v *status.View)
 	// DefaultBrokerGroup returns the broker group that a change applies to if the user names none.
 	DefaultBrokerGroup() (string, error)
@@ -98,7 +98,7 @@ type UserChange struct {
 // A Selection holds the broker groups that a command works on.
 type Selection struct{ All, Chosen []inspect.BrokerGroup }
 
-// Select returns the named broker groups of c, or all if there are no names.
+// Select returns the named broker groups of c, or all if names is empty.
 func Select(c Cluster, names []string) (in Selection, err error) {
 	in.All, err = c.BrokerGroups()
 	if err != nil {
