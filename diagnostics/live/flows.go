@@ -105,7 +105,7 @@ func (t *traffic) note(r *findings.Report, now time.Time) {
 	}
 }
 
-// isRecent reports whether there may be keys that no look has judged yet.
+// isRecent reports whether there may be keys that have not been checked yet.
 func (t *traffic) isRecent(now time.Time) bool {
 	return t.isUnknown || now.Sub(t.last) < watchAfterTraffic
 }
